@@ -31,6 +31,7 @@ import { type Network, systemNetwork } from '../observe/network.ts';
 import { createInbox } from '../observe/poll/inbox.ts';
 import type { CollectorMemories } from '../observe/poll/node-collector.ts';
 import { type SshPool, sshNodesOf } from '../observe/ssh/pool.ts';
+import { trace } from '../observe/trace.ts';
 import { runEffect } from '../state/effects.ts';
 import { canSkipTick } from '../state/should-render.ts';
 import type { AppState, ConfigStatus, Mode, ReloadResult } from '../state/state.ts';
@@ -131,6 +132,7 @@ export const createApp = (options: AppOptions): App => {
     nowMs: clock.now(),
     timeZone: localZone(clock.now()),
   });
+  trace({ kind: 'configured', cluster: store.getState().cluster });
   store.subscribe((state, before) =>
     saveServiceHistory(config, state.cluster.services, before.cluster.services),
   );
@@ -142,7 +144,9 @@ export const createApp = (options: AppOptions): App => {
   /** Adds the batch to the store, which evaluates the cluster again. An empty batch only advances the time. */
   const evaluateNow = (batch: readonly Observation[]): readonly Observation[] => {
     const before = store.getState();
-    const observations = dispatchObserved(store, batch, { nowMs: clock.now(), load: measureLoad?.() });
+    const load = measureLoad?.();
+    const observations = dispatchObserved(store, batch, { nowMs: clock.now(), load });
+    trace({ kind: 'evaluated', observations, load, cluster: store.getState().cluster });
     onMoment?.(observations, before, store.getState());
     // All nodes are polled only at the first pause: a starved process pauses repeatedly, and polls would add load.
     const isPaused = ({ options }: AppState): boolean => options.lag?.pausedMs !== undefined;
@@ -241,6 +245,7 @@ export const createApp = (options: AppOptions): App => {
       options,
       mode: modeOf(config, source, policy),
     });
+    trace({ kind: 'configured', cluster: store.getState().cluster });
   };
 
   const replaceSession = (previous: Config): void => {

@@ -5,14 +5,13 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import { DEFAULT_SLOW_MS } from '../diagnose/health/check-verdict.ts';
-import { isUnreachable } from '../diagnose/health/reachability.ts';
 import { interpretResponse, type ResponseVerdict, statusFaultOf } from '../facts/health-response.ts';
+import { isUnreachable } from '../model/checks/failures.ts';
 import { COMMAND_INTERVAL_MS, HUNG_COMMAND_BACKOFF_MS } from '../model/checks/kinds.ts';
 import type { CheckTarget, NodeName } from '../model/inventory.ts';
 import type { ProbeResult } from '../model/observation.ts';
 import { reuseIfEqual } from '../model/structural-sharing.ts';
-import { needsLogin, scheduleOf } from '../model/topology/check-schedule.ts';
+import { DEFAULT_SLOW_MS, needsLogin, scheduleOf } from '../model/topology/check-schedule.ts';
 import { expectedTargets, serviceByUnit } from '../model/topology/graph.ts';
 import { topologyAt } from '../model/topology/shared-unit-names.ts';
 import type { ServiceName } from '../model/topology.ts';

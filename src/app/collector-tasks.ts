@@ -7,6 +7,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import PQueue from 'p-queue';
 import { nodesToDiagnose } from '../diagnose/clues/clues.ts';
+import { focusOn } from '../diagnose/focus.ts';
 import type { Finding } from '../model/finding.ts';
 import type { NodeName } from '../model/inventory.ts';
 import type { NodeUnits, Observation } from '../model/observation.ts';
@@ -21,6 +22,7 @@ import {
 import type { NodeCollector } from '../observe/poll/node-collector.ts';
 import type { PollTask } from '../observe/poll/poller.ts';
 import { waitAtMost } from '../observe/ssh/wait.ts';
+import { trace } from '../observe/trace.ts';
 import type { PollTaskOptions } from './poll-options.ts';
 
 /** The id of a collector's task. The task of the snapshot has the name `units`. */
@@ -126,7 +128,7 @@ export const collectorTasks = ({
   const collect: Collect = async (node, trigger, request = {}) => {
     const results = triggeredCollectors(node, trigger).map(
       async ({ id, callers, isNeededBy = () => true, maxWaitMs }) => {
-        const plans = request.plans?.filter((plan) => isNeededBy(plan, cluster()));
+        const plans = request.plans?.filter((plan) => isNeededBy(plan, cluster(), focusOn(cluster(), node)));
         if (plans?.length === 0) return undefined;
         const caller: WaitingCaller = { trigger, request: { ...request, plans } };
         callers.push(caller);
@@ -144,6 +146,7 @@ export const collectorTasks = ({
     isDeepStrictEqual(cluster().facts[observation.kind].get(observation.node), observation.response);
   /** Passes the observation on, unless the facts hold it and no different one is still on its way to them. */
   const report = (collector: CollectorState, observation: Observation): void => {
+    trace({ kind: 'collected', observation });
     if (isInFacts(observation) && isInFacts(collector.lastObservation ?? observation)) return;
     collector.lastObservation = observation;
     observe(observation, collector.isRoutine?.(observation) === true && !isActionWaiting?.());
@@ -209,7 +212,10 @@ export const collectorTasks = ({
       for (const collector of collectorsOn(nodeCollector.node.name)) {
         if (collector.isDue?.(snapshot, previous, nodeCollector)) void pollNow([collector.id]);
         // The trigger `reload` is used for its cooldown; no daemon-reload need have happened.
-        if (collector.repeatsWhile?.(cluster(), nodeCollector.node)) scheduleRun(collector, 'reload');
+        if (
+          collector.repeatsWhile?.(cluster(), nodeCollector.node, focusOn(cluster(), nodeCollector.node.name))
+        )
+          scheduleRun(collector, 'reload');
       }
       runPending(nodeCollector.node.name);
     },

@@ -9,6 +9,7 @@ import { saveServiceHistory } from '../config/service-history.ts';
 import type { Config } from '../config/types.ts';
 import { nodesToDiagnose } from '../diagnose/clues/clues.ts';
 import { evaluateCluster } from '../diagnose/evaluate.ts';
+import { focusOn } from '../diagnose/focus.ts';
 import { slowLimitMs, tookTooLong } from '../diagnose/health/check-verdict.ts';
 import { isLagUndecided } from '../diagnose/health/replication.ts';
 import { suspicionOf } from '../diagnose/signals/waits.ts';
@@ -335,6 +336,7 @@ export const pollOnce = async (
     isOnce: true,
     readConsoleActions: consoleActionsReader(config),
     optInCollectors: ['backlog', 'logSamples'],
+    focusOn,
     cluster: evaluator.latestCluster,
   });
   const tasks = pollTasks({

@@ -18,6 +18,7 @@ import { createShells } from '../act/run/shell.ts';
 import type { SudoPassword } from '../act/run/sudo-password.ts';
 import { probeOptionsOf } from '../config/evaluation-options.ts';
 import type { Config } from '../config/types.ts';
+import { focusOn } from '../diagnose/focus.ts';
 import type { Clock } from '../lib/clock.ts';
 import { watchFiles } from '../lib/file-watch.ts';
 import type { Action, Plan } from '../model/action.ts';
@@ -118,6 +119,7 @@ export const createSession = ({
   const nodes = nodeCollectors(config, connection, {
     clock,
     cluster,
+    focusOn,
     memories: collectorMemories,
     readConsoleActions: consoleActionsReader(config),
     signalFeed: (node) => feeds.signalFeed(node),

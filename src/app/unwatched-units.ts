@@ -6,6 +6,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { readingLimit } from '../act/run/fresh-results.ts';
 import { type ExtraWatchedUnit, withWatchedUnit } from '../config/extra-units.ts';
+import { focusOn } from '../diagnose/focus.ts';
 import type { Clock } from '../lib/clock.ts';
 import { unitOn } from '../model/lookup.ts';
 import type { Observation } from '../model/observation.ts';
@@ -82,7 +83,7 @@ const readPreview = async (app: App, clock: Clock, effect: EffectOf<'preview-uni
   const connectionTo = (node: string) =>
     nodes.includes(node) ? app.connections?.connection(node) : undefined;
   const cluster = () => previewState(store.getState()).cluster;
-  const collectors = nodeCollectors(config, connectionTo, { clock, optInCollectors: [], cluster });
+  const collectors = nodeCollectors(config, connectionTo, { clock, focusOn, optInCollectors: [], cluster });
   let unitPreview: UnitPreview = {
     unit,
     nodes,

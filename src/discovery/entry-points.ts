@@ -11,10 +11,10 @@
 
 import { baseName } from '../config/topology/known-software.ts';
 import { checkSchema } from '../config/topology/schema.ts';
-import { SSH_PORT } from '../diagnose/health/diagnostics.ts';
 import { BELOW_500, hostPort, isFrontPage } from '../model/checks/kinds.ts';
 import { MANAGERS } from '../model/cluster-managers.ts';
 import { entryPointTarget } from '../model/inventory.ts';
+import { SSH_PORT } from '../model/partners.ts';
 import { isUserUnit, systemdName } from '../model/topology/service-units.ts';
 import { ENTRY_POINT_SCHEDULE, type EntryPoint } from '../model/topology.ts';
 import type { Prober } from '../observe/checks/prober.ts';

@@ -75,7 +75,7 @@ export const withFileLines = (log: readonly AgedLine[], lines: readonly LogLine[
 };
 
 /** `agoMs`: how long ago the fault began; undefined if that is not known. `run`: the newest InvocationID. */
-export type FaultOnset = { readonly agoMs: number | undefined; readonly run: string | undefined };
+export type FaultOnset = { readonly agoMs?: number; readonly run?: string };
 
 /**
  * Splits a unit's log, oldest first, into the hashes of its usual lines and the new lines. `onset` is undefined for a

@@ -53,3 +53,14 @@ export const buildLatestResults = (
 /** Whether the node was asked for the contents of its units, and did not answer. */
 export const isFailedReading = (result: NodeResults['unitContents'] | undefined): boolean =>
   result !== undefined && result.units === undefined;
+
+const ANALYSED_FACTS = ['traffic', 'logErrors', 'logSamples', 'queues', 'waits', 'limits'] as const;
+
+export type AnalysedFact = (typeof ANALYSED_FACTS)[number];
+
+/** Whether observations of this kind come from the analysis, and not straight from a node. */
+export const isAnalysedFact = (kind: unknown): kind is AnalysedFact =>
+  ANALYSED_FACTS.some((name) => name === kind);
+
+/** A node's list of failed units is truncated to this length. */
+export const MAX_FAILED_UNITS = 200;

@@ -1,8 +1,8 @@
 /** Names the role of an instance in the terms of its kind of group. Pure. */
 
-import { replicatesAsynchronously } from '../diagnose/health/quorum.ts';
 import type { InstanceState } from '../model/cluster.ts';
 import { serviceByName } from '../model/topology/graph.ts';
+import { replicatesAsynchronously } from '../model/topology/replication.ts';
 import type { Topology } from '../model/topology-schema.ts';
 
 /** Returns "leader" or "follower" in a Raft group, and "primary" or "standby" in a replicated database. */

@@ -7,9 +7,9 @@ import { appendFileSync, chmodSync, mkdirSync, mkdtempSync, realpathSync, rmSync
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { onTestFinished } from 'vitest';
+import { INTERVAL_MS } from '../../src/analyse/request-history.ts';
 import { trafficText } from '../../src/diagnose/signals/requests.ts';
 import { systemClock } from '../../src/lib/clock.ts';
-import { INTERVAL_MS } from '../../src/logs/request-history.ts';
 import { remoteCommand } from '../../src/model/text/shell-quote.ts';
 import type { BlindSpotReason } from '../../src/observe/collect/blind-spots.ts';
 import { shellOn } from '../../src/observe/collect/shell.ts';

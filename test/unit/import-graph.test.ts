@@ -13,8 +13,9 @@ const FOLDERS = [
   'model',
   'facts',
   'logs',
-  'diagnose',
+  'analyse',
   'observe',
+  'diagnose',
   'act',
   'history',
   'state',
@@ -43,6 +44,7 @@ const DIAGNOSE = [
   'summary',
   'evaluate.ts',
   'clues',
+  'focus.ts',
   'next-steps.ts',
   'first-boot',
   'fleet',
@@ -51,7 +53,7 @@ const DIAGNOSE = [
 
 /** These do no I/O, so they import neither Node nor a file that is not pure. */
 const PURE =
-  /^(?:model|facts|logs|diagnose|act\/(?:plan|audit)|history\/(?:incident|journals|events)|state|hooks(?!\/keyboard)|views)[/.]/;
+  /^(?:model|facts|logs|analyse|diagnose|act\/(?:plan|audit)|history\/(?:incident|journals|events)|state|hooks(?!\/keyboard)|views)[/.]/;
 
 type Import = { readonly file: string; readonly specifier: string };
 

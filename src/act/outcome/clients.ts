@@ -3,11 +3,11 @@
  * briefly away, and keep failing although that server is healthy again.
  */
 
+import { SILENCE } from '../../analyse/episodes.ts';
 import { asObserved } from '../../diagnose/impact/dependants.ts';
 import { logErrorsOf } from '../../diagnose/signals/log-errors.ts';
 import { pause } from '../../lib/pause.ts';
 import { skewMsOf } from '../../logs/align-clocks.ts';
-import { SILENCE } from '../../logs/episodes.ts';
 import { reportsFailure } from '../../logs/error-line.ts';
 import { messageOf } from '../../logs/message.ts';
 import { templateOf } from '../../logs/new-lines.ts';

@@ -4,7 +4,6 @@
  */
 
 import { clusterIdOf, upstreamOf } from '../../diagnose/health/group-reports.ts';
-import { hasFieldWithRole } from '../../diagnose/health/quorum.ts';
 import { splitIn, verdictIgnoringSplit } from '../../diagnose/health/split.ts';
 import { concurrentLeadersText, separateClustersText } from '../../diagnose/reasons/group-text.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
@@ -15,6 +14,7 @@ import { instanceAt, membersOf, passesChecks, unitOn } from '../../model/lookup.
 import { sentenceList, shortList } from '../../model/text/phrases.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { runsOn } from '../../model/topology/graph.ts';
+import { hasFieldWithRole } from '../../model/topology/replication.ts';
 import type { Service } from '../../model/topology.ts';
 import { isMissing, isStartDone, isUp } from '../../model/unit-state.ts';
 

@@ -1,5 +1,6 @@
 /** Verifies an action with the real requests in the access logs, which may fail although every health check passes. */
 
+import { INTERVAL_MS } from '../../analyse/request-history.ts';
 import { silentServices } from '../../diagnose/detectors/traffic.ts';
 import type { FailingRequests } from '../../diagnose/signals/requests.ts';
 import {
@@ -10,7 +11,6 @@ import {
   OUTAGE_SHARE,
 } from '../../diagnose/signals/requests.ts';
 import { pause } from '../../lib/pause.ts';
-import { INTERVAL_MS } from '../../logs/request-history.ts';
 import { isGoodOutcome } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { ServiceName } from '../../model/topology.ts';

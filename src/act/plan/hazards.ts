@@ -5,7 +5,6 @@
  * action that was already confirmed. Pure.
  */
 
-import { peerPortOf, replicatesAsynchronously } from '../../diagnose/health/quorum.ts';
 import { canTakeOver } from '../../diagnose/health/serving.ts';
 import { promotionHazard, thawHazard, withLeadersBack } from '../../diagnose/steps/promotion.ts';
 import type { Action, Plan } from '../../model/action.ts';
@@ -21,6 +20,7 @@ import {
   startedUnits,
 } from '../../model/planned-change.ts';
 import { serviceByUnit } from '../../model/topology/graph.ts';
+import { peerPortOf, replicatesAsynchronously } from '../../model/topology/replication.ts';
 import { hasUnit } from '../../model/topology/service-units.ts';
 import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
 import type { Service, UnitName } from '../../model/topology.ts';

@@ -3,7 +3,6 @@
  * erase the node's data, and a job that has failed halfway may do its first half twice. Pure.
  */
 
-import { isDatabase } from '../../diagnose/health/quorum.ts';
 import { doesNoWork } from '../../diagnose/health/serving.ts';
 import { mayHaveReplicas, unseenMembersText } from '../../diagnose/steps/unseen-members.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
@@ -20,6 +19,7 @@ import {
   stepByName,
 } from '../../model/topology/graph.ts';
 import { isJoinStep } from '../../model/topology/join-steps.ts';
+import { isDatabase } from '../../model/topology/replication.ts';
 import type { Step, UnitName } from '../../model/topology.ts';
 import {
   BOOT_MAX_MS,

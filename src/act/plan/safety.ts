@@ -4,7 +4,6 @@
  * sufficient for a plain yes: the plan must also be free of hazards and of forecast losses. Pure.
  */
 
-import { isDatabase, replicatesAsynchronously } from '../../diagnose/health/quorum.ts';
 import { canTakeOver, doesNoWork } from '../../diagnose/health/serving.ts';
 import { startSafety } from '../../diagnose/steps/promotion.ts';
 import type { QuorumForecast } from '../../model/action.ts';
@@ -21,6 +20,7 @@ import {
   unproved,
 } from '../../model/planned-change.ts';
 import { serviceByUnit, stepByName } from '../../model/topology/graph.ts';
+import { isDatabase, replicatesAsynchronously } from '../../model/topology/replication.ts';
 import type { Service, UnitName } from '../../model/topology.ts';
 import {
   isActivating,

@@ -1,6 +1,5 @@
 /** Finds the starts of services that do more than restore the state before a failure. Pure. */
 
-import { isDatabase } from '../../diagnose/health/quorum.ts';
 import { stoppedBy, stoppedSinceMs } from '../../diagnose/steps/manual-stop.ts';
 import { startSafety } from '../../diagnose/steps/promotion.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
@@ -11,6 +10,7 @@ import { maintenanceFor } from '../../model/maintenance-windows.ts';
 import type { UnitFacts, UnitSettings } from '../../model/observation.ts';
 import { changesOfKind, startedUnits, type UnitChange } from '../../model/planned-change.ts';
 import { portsOf, serviceByName, serviceByUnit } from '../../model/topology/graph.ts';
+import { isDatabase } from '../../model/topology/replication.ts';
 import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
 import type { Service } from '../../model/topology.ts';
 import { isInactive, isUp, unitIn } from '../../model/unit-state.ts';

@@ -4,7 +4,6 @@
  * different nodes. Pure.
  */
 
-import { peerPortOf, replicatesAsynchronously } from '../../diagnose/health/quorum.ts';
 import { canTakeOver } from '../../diagnose/health/serving.ts';
 import { loneLeader } from '../../diagnose/steps/alternatives.ts';
 import { isAwaitedLeader } from '../../diagnose/steps/promotion.ts';
@@ -14,6 +13,7 @@ import { instanceAt, instancesOfTarget, unitOn } from '../../model/lookup.ts';
 import { interruptedUnits } from '../../model/planned-change.ts';
 import type { StepRole } from '../../model/rollout.ts';
 import { sentenceList } from '../../model/text/phrases.ts';
+import { peerPortOf, replicatesAsynchronously } from '../../model/topology/replication.ts';
 import { serviceAt } from '../../model/topology/shared-unit-names.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import { isUp } from '../../model/unit-state.ts';

@@ -5,7 +5,6 @@
  */
 
 import { evaluateCluster } from '../../diagnose/evaluate.ts';
-import { replicatesAsynchronously } from '../../diagnose/health/quorum.ts';
 import type { Clock } from '../../lib/clock.ts';
 import type { Plan } from '../../model/action.ts';
 import type { CheckFacts, Cluster, InstanceState } from '../../model/cluster.ts';
@@ -14,6 +13,7 @@ import { instancesOf, isNodeUnreachable, isSshUp, passesChecks, unitOn } from '.
 import { changedUnits, changesOfKind, interruptedUnits } from '../../model/planned-change.ts';
 import { shortList } from '../../model/text/phrases.ts';
 import { dependenciesOf, dependentsOf, transitiveClosure } from '../../model/topology/graph.ts';
+import { replicatesAsynchronously } from '../../model/topology/replication.ts';
 import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
 import { isOutOfService } from '../../model/unit-state.ts';
 import { waitByWallClock } from '../../observe/ssh/wait.ts';

@@ -2,7 +2,7 @@
 
 import type { Config } from '../../config/types.ts';
 import { evaluateFleet } from '../../diagnose/fleet/evaluate-fleet.ts';
-import type { Fleet } from '../../diagnose/fleet/fleet-types.ts';
+import type { Fleet } from '../../model/fleet.ts';
 import { plural } from '../../model/text/phrases.ts';
 import { createPrometheusClient } from '../../observe/prometheus/client.ts';
 import { scrapeQuery, unlabelledNodesQuery, unmatchedProbesQuery } from '../../observe/prometheus/queries.ts';

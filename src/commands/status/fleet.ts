@@ -2,8 +2,8 @@
 
 import type { Config } from '../../config/types.ts';
 import { evaluateFleet } from '../../diagnose/fleet/evaluate-fleet.ts';
-import type { Fleet, Tally } from '../../diagnose/fleet/fleet-types.ts';
 import { pick } from '../../model/collections.ts';
+import type { Fleet, Tally } from '../../model/fleet.ts';
 import { alignColumns } from '../../model/text/columns.ts';
 import { createPrometheusClient } from '../../observe/prometheus/client.ts';
 import type { PrometheusConfig } from '../../observe/prometheus/queries.ts';

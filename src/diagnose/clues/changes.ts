@@ -6,6 +6,7 @@
 
 import { CLOCK_UNCERTAINTY_MS } from '../../facts/node-clock.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
+import { changeSubject, mentionsAnyUnit } from '../../model/change-subjects.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { Finding } from '../../model/finding.ts';
 import type { NodeName } from '../../model/inventory.ts';
@@ -21,14 +22,12 @@ import { isAgeUnknown } from '../reasons/cause-text.ts';
 import { withDependencies } from '../signals/dependencies.ts';
 import {
   BULK_FILE_COUNT,
-  changeSubject,
   faultOnsetMs,
   firstStartMs,
   hasNoEffect,
   IMMEDIATE_CHANGE_MS,
   isBulkChange,
   isLikelyCause,
-  mentionsAnyUnit,
   type NodeWithUnits,
   nodesWithChanges,
   RECENT_CHANGE_MS,

@@ -6,9 +6,10 @@
 import { hostPort } from '../../model/checks/kinds.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import type { ConnectResult, LimitUse, ListeningSocket, UnitDiagnostics } from '../../model/diagnostics.ts';
+import { hostNameOf } from '../../model/partners.ts';
 import { formatLatency } from '../../model/text/durations.ts';
 import { isUp } from '../../model/unit-state.ts';
-import { hostNameOf, needsDiagnostics, unitDiagnosticsOf } from '../health/diagnostics.ts';
+import { needsDiagnostics, unitDiagnosticsOf } from '../health/diagnostics.ts';
 
 const QUERY_FAILED = 'could not ask';
 

@@ -5,32 +5,14 @@
 
 import { CLOCK_UNCERTAINTY_MS, localTimeAt } from '../../facts/node-clock.ts';
 import { sampleOn } from '../../logs/new-lines.ts';
+import { changeSubject, mentionsAnyUnit } from '../../model/change-subjects.ts';
 import type { Cluster, ClusterFacts } from '../../model/cluster.ts';
 import { type Finding, subjectNode } from '../../model/finding.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { changesOn, instanceAt, subjectUnitName, unitOn } from '../../model/lookup.ts';
 import type { Change } from '../../model/node-changes.ts';
-import { systemdName } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { detectorOf } from '../detectors/list.ts';
-
-/** The path, package, command or units that a change is about. */
-export const changeSubject = (change: Change): string => {
-  if (change.kind === 'file') return change.path;
-  if (change.kind === 'package') return change.name;
-  if (change.kind === 'sudo') return change.command;
-  if (change.kind === 'activation') return Object.values(change.units ?? {}).join();
-  return change.kind === 'failed-reload' ? change.unit : '';
-};
-
-/** Returns a test of whether a change mentions one of the units by name, as a whole word. */
-export const mentionsAnyUnit = (units: readonly UnitName[]): ((change: Change) => boolean) => {
-  const names = new Set(units.map((unit) => systemdName(unit).split(/[@.]/u)[0] ?? ''));
-  return (change) =>
-    changeSubject(change)
-      .split(/[^\w-]+/u)
-      .some((token) => names.has(token));
-};
 
 /**
  * A change is a suspect if it came at most `IMMEDIATE_CHANGE_MS` before the fault. A change that concerns the failing

@@ -5,8 +5,8 @@
  * enough requests have failed, and `extra` if the usual requests still succeed.
  */
 
+import { INTERVAL_MS } from '../../analyse/request-history.ts';
 import { isServerError } from '../../logs/access/outcome.ts';
-import { INTERVAL_MS } from '../../logs/request-history.ts';
 import type { ClusterHealth } from '../../model/cluster.ts';
 import { instanceSubject } from '../../model/finding.ts';
 import { formatClock } from '../../model/text/durations.ts';

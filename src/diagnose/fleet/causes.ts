@@ -5,13 +5,20 @@
  */
 
 import { groupsOf } from '../../model/collections.ts';
+import type {
+  Fault,
+  FaultKind,
+  FaultLocation,
+  FleetCause,
+  FleetService,
+  NodeFault,
+} from '../../model/fleet.ts';
+import { FAULT_KINDS, NODE_FAULT_KINDS, nodeCountOf } from '../../model/fleet.ts';
 import { allNodesPhrase } from '../../model/text/name-lists.ts';
 import { plural, sentenceList } from '../../model/text/phrases.ts';
 import type { ServiceName, Topology } from '../../model/topology.ts';
 import { asSentence } from '../impact/user-impact.ts';
 import { explainedFaults } from './findings.ts';
-import type { Fault, FaultKind, FaultLocation, FleetCause, FleetService, NodeFault } from './fleet-types.ts';
-import { FAULT_KINDS, NODE_FAULT_KINDS, nodeCountOf } from './fleet-types.ts';
 
 /** A fault on this share of a group's nodes, and on at least GROUP_MIN_NODES, is attributed to the group. */
 const GROUP_SHARE = 0.5;

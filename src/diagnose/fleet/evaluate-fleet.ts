@@ -5,12 +5,6 @@
  */
 
 import type { Verdict } from '../../model/cluster.ts';
-import { plural } from '../../model/text/phrases.ts';
-import { byUnitName } from '../../model/topology/service-units.ts';
-import type { Service, Topology } from '../../model/topology.ts';
-import { worst } from '../health/rollup.ts';
-import { fleetCauses } from './causes.ts';
-import { nodeFaults, serviceFaults } from './faults.ts';
 import {
   FAULT_KINDS,
   type Fault,
@@ -25,7 +19,13 @@ import {
   probedService,
   type Sample,
   type Tally,
-} from './fleet-types.ts';
+} from '../../model/fleet.ts';
+import { plural } from '../../model/text/phrases.ts';
+import { byUnitName } from '../../model/topology/service-units.ts';
+import type { Service, Topology } from '../../model/topology.ts';
+import { worst } from '../health/rollup.ts';
+import { fleetCauses } from './causes.ts';
+import { nodeFaults, serviceFaults } from './faults.ts';
 
 /** Combines the values of the samples within each group; by default, adds them. */
 const aggregateByGroup = (

@@ -9,11 +9,11 @@
  * that fail (`no-answer`) or have no result (`unprobed`).
  */
 
+import type { Fault, FaultKind, FaultLocation, FleetInput, NodeFault, Sample } from '../../model/fleet.ts';
+import { FAULT_KINDS, nodeCountOf, placeOf, probedNode, probedService } from '../../model/fleet.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import { phaseOf, type UnitPhase } from '../../model/unit-state.ts';
-import type { Fault, FaultKind, FaultLocation, FleetInput, NodeFault, Sample } from './fleet-types.ts';
-import { FAULT_KINDS, nodeCountOf, placeOf, probedNode, probedService } from './fleet-types.ts';
 
 /** The faults of whole nodes, regardless of their services. */
 export const nodeFaults = (input: FleetInput): readonly NodeFault[] => {

@@ -9,6 +9,7 @@ import { applyObservations, emptyFacts } from '../../facts/fold-facts.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { EvaluationOptions } from '../../model/cluster-schema.ts';
 import { groupsOf } from '../../model/collections.ts';
+import type { Fault, FaultKind, FleetService } from '../../model/fleet.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { instanceId } from '../../model/inventory.ts';
 import type { Observation, ProbeResult, UnitFacts } from '../../model/observation.ts';
@@ -16,7 +17,6 @@ import { expectedTargets, serviceByName } from '../../model/topology/graph.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import type { Topology } from '../../model/topology-schema.ts';
 import { evaluateCluster } from '../evaluate.ts';
-import type { Fault, FaultKind, FleetService } from './fleet-types.ts';
 
 const FAULTY_NODE = 'faulty';
 const OTHER_NODES = 'others';

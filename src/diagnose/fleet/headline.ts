@@ -5,9 +5,9 @@
  */
 
 import type { Cluster, Headline, Verdict } from '../../model/cluster.ts';
+import type { Fleet, FleetService } from '../../model/fleet.ts';
 import { formatAge } from '../../model/text/durations.ts';
 import { countVerdicts } from '../health/rollup.ts';
-import type { Fleet, FleetService } from './fleet-types.ts';
 
 /** The latest result of querying Prometheus. */
 export type FleetReport = {

@@ -23,7 +23,7 @@ import type {
 import type { Phases, ProbeFailureKind, ProbeResult } from '../../model/observation.ts';
 import type { Reason } from '../../model/reason.ts';
 import { displayedAgeMs, displayedLatencyMs } from '../../model/text/durations.ts';
-import { scheduleOf } from '../../model/topology/check-schedule.ts';
+import { DEFAULT_SLOW_MS, scheduleOf } from '../../model/topology/check-schedule.ts';
 
 /**
  * - `passing`: the answer is as expected.
@@ -49,9 +49,6 @@ export type EvaluatedCheck = Omit<ResponseVerdict, 'reason'> & {
 /** The poller backs off up to 15 s for a failing check; its result is stale after three such intervals. */
 const FAILING_STALE_MS = 45_000;
 const INTERVALS_TO_STALE = 3;
-
-/** The latency limit of a check that sets none: half of the default timeout. */
-export const DEFAULT_SLOW_MS = 750;
 
 const failingStaleMs = ({ failure, phases }: ProbeResult & { readonly ok: false }): number =>
   failure.kind === 'hung'

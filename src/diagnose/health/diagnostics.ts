@@ -8,8 +8,9 @@ import { newLinesOn } from '../../logs/new-lines.ts';
 import type { CheckFacts, ClusterHealth, InstanceState } from '../../model/cluster.ts';
 import type { ListeningSocket, UnitDiagnostics } from '../../model/diagnostics.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import { isSshUp, membersOf, nodeByName } from '../../model/lookup.ts';
-import { dependenciesOf, serviceByName, serviceByUnit } from '../../model/topology/graph.ts';
+import { isSshUp } from '../../model/lookup.ts';
+import { isLoopback, partnersOf, SSH_PORT } from '../../model/partners.ts';
+import { serviceByName, serviceByUnit } from '../../model/topology/graph.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { isFailing, isUp } from '../../model/unit-state.ts';
 import { showsDirectFault } from './blocked.ts';
@@ -23,9 +24,6 @@ export type DiagnosedFault =
   | { readonly kind: 'task-limit'; readonly limit: number }
   | { readonly kind: 'port-in-use'; readonly port: number; readonly unit: UnitName; readonly uid?: number }
   | { readonly kind: 'dns-failure'; readonly node: NodeName };
-
-/** This port is tested too, because a partner's service port may be closed to other nodes on purpose. */
-export const SSH_PORT = 22;
 
 export const failingChecks = ({ checks }: InstanceState, { facts }: ClusterHealth): readonly CheckFacts[] =>
   checks.flatMap(({ id, verdict }) => (verdict === 'ok' ? [] : (facts.checks.get(id) ?? [])));
@@ -53,19 +51,6 @@ export const unitDiagnosticsOf = (
     : undefined;
 };
 
-/** The instances on other nodes that this one talks to: its group, and dependencies that are not local. */
-export const partnersOf = (
-  { service, node }: InstanceState,
-  cluster: ClusterHealth,
-): readonly InstanceState[] => {
-  const { topology } = cluster;
-  const remoteDependencies = dependenciesOf(topology, service)
-    .map((need) => membersOf(cluster, need.service))
-    .filter((members) => members.every((member) => member.node !== node));
-  const peers = serviceByName(topology, service)?.quorum ? membersOf(cluster, service) : [];
-  return [...peers, ...remoteDependencies.flat()].filter((member) => member.node !== node);
-};
-
 /** The instance runs, and its checks report a problem, hang or are slow. An unreachable partner could cause that. */
 export const mayHaveUnreachablePartner = (instance: InstanceState): boolean =>
   isUp(instance.unit) &&
@@ -76,10 +61,6 @@ export const mayHaveUnreachablePartner = (instance: InstanceState): boolean =>
       reason?.kind === 'slow' ||
       (reason?.kind === 'no-answer' && reason.failure === 'timeout'),
   );
-
-/** Whether only the socket's own node can connect to it. */
-export const isLoopback = ({ address = '' }: ListeningSocket): boolean =>
-  address.startsWith('127.') || address === '::1';
 
 const socketsAt = (unitDiagnostics: UnitDiagnostics | undefined, port: number): readonly ListeningSocket[] =>
   unitDiagnostics?.sockets?.filter((socket) => socket.port === port) ?? [];
@@ -237,11 +218,4 @@ export const unreachablePartnersOf = (
     if (!respondsToConsole || isFiltered || reachedNodes.includes(to.node)) return [];
     return shouldConnect(instance.node, to.node, attempt.port, cluster) ? { to, port: attempt.port } : [];
   });
-};
-
-/** The host name by which other nodes would address a node. */
-export const hostNameOf = ({ inventory }: Pick<ClusterHealth, 'inventory'>, node: string): string => {
-  const { address = '' } = nodeByName(inventory, node) ?? {};
-  const isHostName = /[a-z]/iu.test(address) && !address.includes(':');
-  return isHostName && address !== 'localhost' ? address : node;
 };

@@ -10,6 +10,7 @@
  */
 
 import { nodeTimeAt } from '../../facts/node-clock.ts';
+import { isUnreachable } from '../../model/checks/failures.ts';
 import type { CheckFacts, InstanceState } from '../../model/cluster.ts';
 import { unitNotes } from '../../model/load-faults.ts';
 import type { UnitFacts } from '../../model/observation.ts';
@@ -46,7 +47,6 @@ import { innerReadingOf, withInnerFault } from './internal-faults.ts';
 import { isConnectionRefused, type Membership, membershipOf } from './membership.ts';
 import { outdatedResponseAgeMs } from './outdated-responses.ts';
 import { evaluateProcess, withProcessStats } from './process-stats.ts';
-import { isUnreachable } from './reachability.ts';
 import { evaluateIfStarting, healthyRunStartMs, verdictBeforeFirstSnapshot } from './startup-grace.ts';
 import { withStepFault } from './step-faults.ts';
 import { evaluateUnit, stoppingReason, unitContradictionOf } from './unit-verdict.ts';

@@ -5,6 +5,7 @@
  */
 
 import type { StepState } from '../../model/cluster.ts';
+import { MAX_FAILED_UNITS } from '../../model/collector-results.ts';
 import type { HostFacts } from '../../model/host.ts';
 import { loadFault } from '../../model/load-faults.ts';
 import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
@@ -148,9 +149,6 @@ export const heldStep = (steps: readonly StepState[], service: string): StepStat
     (step) =>
       step.service === service && step.state === 'held' && steps.some((other) => other.unit === step.by),
   );
-
-/** A node's list of failed units is truncated to this length. */
-export const MAX_FAILED_UNITS = 200;
 
 const NONE_FAILED: FailedUnits = { watched: [], unwatched: [] };
 

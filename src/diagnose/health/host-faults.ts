@@ -18,6 +18,7 @@ import type {
   ScarceResource,
   ShutdownFault,
 } from '../../model/host.ts';
+import { isWithin, mountAbove } from '../../model/mounts.ts';
 import { dataFolder } from '../../model/topology/graph.ts';
 import type { Service } from '../../model/topology.ts';
 import { isUp } from '../../model/unit-state.ts';
@@ -35,18 +36,6 @@ const CLOCK_LIMIT_MS = 5000;
 /** `now` is the latest reading, `before` an older one for the fill rate, and `between` the next `before`. */
 type HostReadings = Pick<HostHistory, 'now' | 'before' | 'between'>;
 type HostShortages = Pick<HostHistory, 'now' | 'shortages'>;
-
-const isWithin = (path: string, mount: string): boolean =>
-  mount === '/' || path === mount || path.startsWith(`${mount}/`);
-
-/** The longest mount point above a path, without following symbolic links. */
-export const mountAbove = (
-  path: string,
-  { fileSystems, remoteMounts = [] }: Pick<HostFacts, 'fileSystems' | 'remoteMounts'>,
-): string | undefined =>
-  [...fileSystems.flatMap(({ mounts }) => mounts), ...remoteMounts]
-    .filter((mount) => isWithin(path, mount))
-    .toSorted((a, b) => b.length - a.length)[0];
 
 /** The local file system that holds a folder; undefined if the folder is on a remote or hanging mount. */
 const fileSystemOf = (path: string, host: HostFacts): FileSystem | undefined => {

@@ -9,6 +9,7 @@
  */
 
 import { isWrongResponse } from '../../facts/health-response.ts';
+import { isUnreachable } from '../../model/checks/failures.ts';
 import type { CheckFacts, ClusterFacts, EvaluationOptions, NodeState } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { sshFailureOf } from '../../model/lookup.ts';
@@ -16,7 +17,6 @@ import type { NodeUnits, SshFailureKind, SshState } from '../../model/observatio
 import type { PowerTransition, Reason } from '../../model/reason.ts';
 import { scheduleOf } from '../../model/topology/check-schedule.ts';
 import { isSystemStopping } from '../../model/unit-state.ts';
-import { isUnreachable } from './reachability.ts';
 
 /** The longest time from the first refusal until sshd accepts logins. A host that refuses for longer is not booting. */
 export const BOOT_MS = 60_000;

@@ -9,6 +9,7 @@
 import type { ClusterFacts, Primaries } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { reuseIfEqual } from '../../model/structural-sharing.ts';
+import { replicatesAsynchronously } from '../../model/topology/replication.ts';
 import type { Service } from '../../model/topology.ts';
 import { isDownForGood, isUp } from '../../model/unit-state.ts';
 import type { EvaluatedInstance } from './evaluate-instance.ts';
@@ -16,7 +17,6 @@ import type { EvaluationInput } from './evaluation-input.ts';
 import { reportedValues } from './group-reports.ts';
 import { FAILOVER_MS, missingPrimaryOf } from './missing-primary.ts';
 import { hasBootGrace } from './power.ts';
-import { replicatesAsynchronously } from './quorum.ts';
 
 /** Without automatic failover, two primaries can only seem to overlap because they are polled in turn, ms. */
 const POLL_OVERLAP_MS = 5000;

@@ -15,10 +15,9 @@
  */
 
 import { isCausedByPeer, statusFaultOf } from '../../facts/health-response.ts';
-import type { BodyField } from '../../model/checks/check-kind.ts';
-import { fieldsOf } from '../../model/checks/kinds.ts';
 import type { QuorumFault, QuorumState } from '../../model/cluster.ts';
-import { PEER_PORT, type Service } from '../../model/topology.ts';
+import { reportsRoles } from '../../model/topology/replication.ts';
+import type { Service } from '../../model/topology.ts';
 import { isVoter, isVoting, leadsOrFollows, votesAmong } from '../../model/votes.ts';
 import type { EvaluatedInstance } from './evaluate-instance.ts';
 import { BOOT_MS, isBooting } from './power.ts';
@@ -158,32 +157,9 @@ export const newestLeader = (members: readonly Member[]): Member | undefined =>
     .filter(({ raft }) => raft === 'leader')
     .toSorted((a, b) => (b.raftSinceMs ?? 0) - (a.raftSinceMs ?? 0))[0];
 
-/** One of the service's checks reads a field with this role. */
-export const hasFieldWithRole = ({ checks }: Service, wantedRole: BodyField['role']): boolean =>
-  checks.some((check) => fieldsOf(check).some(({ role }) => role === wantedRole));
-
-const reportsRoles = (service: Service): boolean => hasFieldWithRole(service, 'raft');
-
-/**
- * Returns the peer port of a service that is only guessed to be a group; undefined for other services, and for a group
- * whose votes are known. If members report no roles, a majority of them may still be too few: not all of them may vote,
- * or have the same data.
- */
-export const peerPortOf = (service: Service): number | undefined =>
-  service.quorum?.votes === undefined && !(service.quorum && reportsRoles(service))
-    ? service.ports.find(({ name }) => name === PEER_PORT)?.port
-    : undefined;
-
 /** True if an external tool chooses the leader, as for a database with one writer, which fails without a leader. */
 const isSingleWriter = (service: Service): boolean =>
   service.quorum?.votes !== undefined && reportsRoles(service);
-
-/** True if a failover may lose acknowledged writes. A majority quorum never elects a leader that lacks them. */
-export const replicatesAsynchronously = (service: Service): boolean => {
-  const { replication, quorum } = service;
-  const needsMajority = quorum !== undefined && quorum.votes === undefined;
-  return replication === undefined ? reportsRoles(service) && !needsMajority : replication === 'async';
-};
 
 /** How long a single-writer group may be without a leader during a handover, ms. */
 const HANDOVER_MS = 10_000;
@@ -417,7 +393,3 @@ export const evaluateQuorum = (
     faults: faultsOf(group, leaderless, isLeaderOutside),
   };
 };
-
-/** Whether the service is a database of the kind that has one primary, with or without replicas. */
-export const isDatabase = (service: Service | undefined): boolean =>
-  service !== undefined && (service.supportsReplicas === true || replicatesAsynchronously(service));

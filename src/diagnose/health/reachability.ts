@@ -3,6 +3,8 @@
  * which arrives over ssh. A check is silent after `fall` polls in a row without any response; a refusal is a response.
  * This file also decides whether a node's silence could still be a failure of the console's own network. Pure.
  */
+
+import { isUnreachable, isUnsent } from '../../model/checks/failures.ts';
 import type { CheckFacts, CheckSchedule, EvaluationOptions } from '../../model/cluster.ts';
 import type { CheckSample } from '../../model/cluster-schema.ts';
 import { sshFailureOf } from '../../model/lookup.ts';
@@ -11,13 +13,6 @@ import { scheduleOf } from '../../model/topology/check-schedule.ts';
 
 /** A systemd snapshot older than this no longer proves that the node answers. */
 const SSH_PROOF_MS = 15_000;
-
-/** The request never left the console's host, because name resolution or the ssh connection failed. */
-const isUnsent = (kind: ProbeFailureKind): boolean => kind === 'dns' || kind === 'ssh' || kind === 'not-sent';
-
-/** True if no response arrived, not even a refusal. */
-export const isUnreachable = (kind: ProbeFailureKind): boolean =>
-  kind === 'timeout' || kind === 'unreachable' || isUnsent(kind);
 
 /** True if ssh gets no response from the node. For a node without checks, this is the only sign of an outage. */
 export const isSshSilent = (connection: SshState | undefined): boolean => {

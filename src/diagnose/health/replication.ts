@@ -14,9 +14,9 @@ import { fieldsOf, responseValues } from '../../model/checks/kinds.ts';
 import type { ClusterFacts, ClusterHealth, ReplicaState } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { note } from '../../model/reason.ts';
+import { hasFieldWithRole } from '../../model/topology/replication.ts';
 import type { Service } from '../../model/topology.ts';
 import type { EvaluatedInstance } from './evaluate-instance.ts';
-import { hasFieldWithRole } from './quorum.ts';
 
 /** With this lag or more, a replica no longer counts as `current`, ms. */
 const CURRENT_MS = 3000;

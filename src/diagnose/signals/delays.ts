@@ -1,18 +1,19 @@
 /** Gathers the signs that an instance is slow or hangs, from its checks, its requests and its sockets. Pure. */
 
-import { isMuchSlower } from '../../logs/request-durations.ts';
+import { isMuchSlower } from '../../analyse/request-durations.ts';
 import type { CheckFacts, ClusterHealth, InstanceState } from '../../model/cluster.ts';
 import { groupsOf } from '../../model/collections.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { instanceAt, isSshUp, oncePerCluster, suspectInstances } from '../../model/lookup.ts';
 import type { Reason } from '../../model/reason.ts';
 import { formatLatency } from '../../model/text/durations.ts';
+import { DEFAULT_SLOW_MS } from '../../model/topology/check-schedule.ts';
 import { isSystemOrJob, serviceByName } from '../../model/topology/graph.ts';
 import { serviceAt } from '../../model/topology/shared-unit-names.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { isUp } from '../../model/unit-state.ts';
 import { showsDirectFault } from '../health/blocked.ts';
-import { DEFAULT_SLOW_MS, slowLimitMs } from '../health/check-verdict.ts';
+import { slowLimitMs } from '../health/check-verdict.ts';
 import { dependencyPaths } from './dependencies.ts';
 import { entryPointStates, instancesBehind } from './entry-points.ts';
 import { failingRequests, isTimeout, trafficByService, trafficText } from './requests.ts';

@@ -4,9 +4,9 @@
  * errors that explain a failure. Pure.
  */
 
+import { SILENCE } from '../../analyse/episodes.ts';
 import { isAboutBackend } from '../../logs/backend-events.ts';
 import { bestErrorMessage, errorLine } from '../../logs/deciding-line.ts';
-import { SILENCE } from '../../logs/episodes.ts';
 import {
   ACCESS_STATUS,
   blamesPeer,

@@ -4,7 +4,7 @@
  * (`always`). `extra` requests come on top of the usual ones, and `suspected` failures are too few so far. Pure.
  */
 
-import { isMuchSlower } from '../../logs/request-durations.ts';
+import { isMuchSlower } from '../../analyse/request-durations.ts';
 import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
 import { instanceAt, isSshUp, membersOf, oncePerCluster } from '../../model/lookup.ts';
 import { formatClock, formatLatency } from '../../model/text/durations.ts';

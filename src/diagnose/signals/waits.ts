@@ -8,6 +8,7 @@ import { hostPort } from '../../model/checks/kinds.ts';
 import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
 import type { Group } from '../../model/collections.ts';
 import { groupsOf } from '../../model/collections.ts';
+import type { Suspicion } from '../../model/focus.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { instanceAt, membersOf, nodeAtAddress, oncePerCluster } from '../../model/lookup.ts';
 import { sortByScores } from '../../model/sort-by-scores.ts';
@@ -25,9 +26,6 @@ export type Hop = {
   readonly to: InstanceState | undefined;
   readonly wait: PeerWait;
 };
-
-/** What the diagnosis knows about the slowness of a node's services. */
-export type Suspicion = 'none' | 'unusual' | 'harmful';
 
 /** A shorter wait does not explain an error, and may be ordinary work, ms. */
 export const SEVERE_WAIT_MS = 2000;

@@ -5,8 +5,8 @@ import { namesUnit } from '../../logs/sudo-commands.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import { membersOf } from '../../model/lookup.ts';
 import { isSystemOrJob, serviceByName } from '../../model/topology/graph.ts';
+import { isDatabase } from '../../model/topology/replication.ts';
 import { isDownForGood, isUp } from '../../model/unit-state.ts';
-import { isDatabase } from '../health/quorum.ts';
 
 /** How long before a unit began to stop its command may have been logged, and how much the clocks may differ, ms. */
 const COMMAND_LEAD_MS = 15_000;

@@ -16,10 +16,10 @@ import { membersOf, passesChecks } from '../../model/lookup.ts';
 import { type Safety, safe, unproved } from '../../model/planned-change.ts';
 import { sentenceList } from '../../model/text/phrases.ts';
 import { dependentsOf, serviceByName } from '../../model/topology/graph.ts';
+import { replicatesAsynchronously } from '../../model/topology/replication.ts';
 import type { Service, ServiceName } from '../../model/topology.ts';
 import { isInactive, isUp } from '../../model/unit-state.ts';
 import { lastRole } from '../health/membership.ts';
-import { replicatesAsynchronously } from '../health/quorum.ts';
 import { joinSafety } from './bootstrap.ts';
 import { mayHaveReplicas, unreadNodesText, unseenMembersText } from './unseen-members.ts';
 

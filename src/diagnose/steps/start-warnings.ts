@@ -6,12 +6,13 @@
 
 import type { Plan, SkippedUnit } from '../../model/action.ts';
 import { targetName, unitLabel } from '../../model/actions/action-name.ts';
+import { startLimits } from '../../model/actions/start-limits.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import type { Cluster, ClusterFacts, InstanceState } from '../../model/cluster.ts';
 import type { Finding } from '../../model/finding.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { membersOf } from '../../model/lookup.ts';
-import type { StartLimit, UnitFacts } from '../../model/observation.ts';
+import type { UnitFacts } from '../../model/observation.ts';
 import type { Reason } from '../../model/reason.ts';
 import { formatAge } from '../../model/text/durations.ts';
 import { listNodes } from '../../model/text/name-lists.ts';
@@ -107,27 +108,6 @@ export const skipReasonText = (unit: UnitFacts, skips: readonly SkippedUnit[] = 
   const skipReason = skippedBy(unit);
   return (
     skipReason && `${skipReason === 'condition' ? 'a condition' : 'an assertion'} of its unit is not met`
-  );
-};
-
-/** The start limits that may block the plan, because this account may not run `systemctl reset-failed` first. */
-export const startLimits = (
-  plan: Plan,
-  { relations }: Pick<ClusterFacts, 'relations'>,
-): ReadonlyMap<UnitName, StartLimit> => {
-  if (!verbs[plan.verb].needsHealth || plan.verb === 'run') return new Map();
-  const startedUnits = new Set([...plan.units, ...plan.propagatesTo, ...plan.starts]);
-  // Any `reset-failed` precedes the last command, so a unit that an earlier command names is taken to be reset.
-  const earlierCommands = plan.commands.slice(0, -1);
-  const resetArguments = new Set(earlierCommands.flat());
-  return new Map(
-    relations
-      .get(plan.target.node)
-      ?.flatMap(({ unit, startLimit }) =>
-        startLimit !== undefined && startedUnits.has(unit) && !resetArguments.has(unit)
-          ? [[unit, startLimit]]
-          : [],
-      ),
   );
 };
 

@@ -3,8 +3,8 @@
 import type { Cluster } from '../../model/cluster.ts';
 import { hasUnseenPeers, unreadNodes } from '../../model/lookup.ts';
 import { listNodes } from '../../model/text/name-lists.ts';
+import { replicatesAsynchronously } from '../../model/topology/replication.ts';
 import type { Service, ServiceName } from '../../model/topology.ts';
-import { replicatesAsynchronously } from '../health/quorum.ts';
 
 /** Returns "node02 has not been read"; undefined if every node that may run the service has been. */
 export const unreadNodesText = (cluster: Cluster, service: ServiceName): string | undefined => {

@@ -5,7 +5,6 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import { DEFAULT_SLOW_MS } from '../../diagnose/health/check-verdict.ts';
 import { SLOWER_CHECK } from '../../diagnose/signals/delays.ts';
 import { isRestartMessage } from '../../facts/crash-series.ts';
 import { interpretResponse } from '../../facts/health-response.ts';
@@ -31,6 +30,7 @@ import { assessmentOf } from '../../model/lookup.ts';
 import type { LogLine, NodeUnits, Observation, ProbeResult, UnitSettings } from '../../model/observation.ts';
 import type { Rollout } from '../../model/rollout.ts';
 import { reuseIfEqual } from '../../model/structural-sharing.ts';
+import { DEFAULT_SLOW_MS } from '../../model/topology/check-schedule.ts';
 import { deltaOf } from './delta.ts';
 import { FORMAT, VERSION } from './format.ts';
 import type { RecordedConsoleState } from './moment.ts';

@@ -64,16 +64,3 @@ export const classify = (result: LoggedResult, rules: readonly OutcomeRule[]): C
  */
 export const isServerError = (outcome: string): boolean =>
   outcome.startsWith('5') || outcome === 'abandoned' || outcome === 'cut';
-
-/** The number of requests for one path with one outcome. `Classified` lists the outcomes. */
-export type RequestCount = {
-  readonly path: string;
-  readonly outcome: string;
-  readonly count: number;
-  /** The mean duration of these requests, if the log has it. */
-  readonly meanMs?: number | undefined;
-  /** The durations of these requests, each with its share of them from 0 to 1. */
-  readonly histogram?: readonly { readonly ms: number; readonly share: number }[] | undefined;
-  /** Set if a single client has nearly all failures of the path: where other clients were served at that time. */
-  readonly othersServed?: 'same-path' | 'other-paths' | undefined;
-};

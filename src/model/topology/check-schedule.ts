@@ -91,3 +91,6 @@ export const stabilityPeriodMs = (
 
 /** Whether the check is known to need the node's ssh connection. */
 export const needsLogin = ({ spec, via }: CheckTarget): boolean => spec.kind === 'command' || via === 'ssh';
+
+/** The latency limit of a check that sets none: half of the default timeout. */
+export const DEFAULT_SLOW_MS = 750;

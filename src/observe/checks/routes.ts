@@ -7,8 +7,8 @@
  * 3. Behind a jump host or a ProxyCommand (`isIndirect`), `retryBehindJumpHost` may use ssh instead.
  */
 import { isIP } from 'node:net';
-import { isUnreachable } from '../../diagnose/health/reachability.ts';
 import type { Clock } from '../../lib/clock.ts';
+import { isUnreachable } from '../../model/checks/failures.ts';
 import type { ListeningSocket } from '../../model/diagnostics.ts';
 import type { CheckId, CheckTarget, NodeName } from '../../model/inventory.ts';
 import type { ProbeFailureKind, ProbeResult } from '../../model/observation.ts';

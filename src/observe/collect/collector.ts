@@ -4,14 +4,16 @@
  * observe/poll/collectors.ts lists all collectors.
  */
 
+import type { AnalysisResults, NodeAnalysis } from '../../analyse/analyse.ts';
 import type { Clock } from '../../lib/clock.ts';
-import type { ErrorTally } from '../../logs/error-tally.ts';
 import type { UnitRecord } from '../../logs/log-types.ts';
 import type { LoggedSudoCommand } from '../../logs/sudo-commands.ts';
 import type { Plan } from '../../model/action.ts';
 import type { BlindSpot } from '../../model/blind-spot.ts';
 import type { Cluster } from '../../model/cluster.ts';
+import type { Focus } from '../../model/focus.ts';
 import type { ClusterNode, NodeName } from '../../model/inventory.ts';
+import type { Measurement } from '../../model/measurement-schema.ts';
 import type { LogObservation, NodeResults, NodeUnits, Observation } from '../../model/observation.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
 import type { UnitList } from '../../model/unit-list.ts';
@@ -98,8 +100,12 @@ export type CollectorContext = {
 export type CollectorRun = CollectorContext &
   CollectRequest & {
     readonly shell: NodeShell;
-    /** The counts of the lines in the node's log files, by the path of a log. All its collectors share this map. */
-    readonly fileTallies: Map<string, ErrorTally>;
+    /** Passes a measurement to the analysis, which compares it with the node's past. Returns the latest results. */
+    readonly analyse: (measurement: Measurement) => AnalysisResults;
+    /** That past, which a collector consults only to decide what it reads, and how often. */
+    readonly analysis: NodeAnalysis;
+    /** What the newest evaluation wants to know about the node; undefined before the first. */
+    readonly focus: Focus | undefined;
     /** The newest snapshot of the node's units; undefined before the first. */
     readonly snapshot: NodeUnits | undefined;
     /** The node's watched units, with those that the snapshot has found by patterns. */
@@ -118,7 +124,7 @@ export type Collector<Name extends string = string, State = unknown, Result = un
   /** The polling interval of the console, ms. */
   readonly everyMs?: number;
   /** While this holds and the node is stable, the collector runs only every `STABLE_INTERVAL_MS`. */
-  maySlowDown?(state: State, cluster: Cluster | undefined): boolean;
+  maySlowDown?(state: State, known: Pick<CollectorRun, 'cluster' | 'analysis'>): boolean;
   /** Slows the collector down to `RARE_INTERVAL_MS` instead of `STABLE_INTERVAL_MS`. */
   readonly changesRarely?: boolean;
   /** The events at which the collector runs at once. */
@@ -130,9 +136,9 @@ export type Collector<Name extends string = string, State = unknown, Result = un
     context: CollectorContext,
   ) => boolean;
   /** While this holds, the collector is repeated, because nothing else would report the repair. */
-  readonly repeatsWhile?: (cluster: Cluster, node: ClusterNode) => boolean;
+  readonly repeatsWhile?: (cluster: Cluster, node: ClusterNode, focus: Focus) => boolean;
   /** A trigger with plans runs the collector only for the plans that this accepts. */
-  readonly isNeededBy?: (plan: Plan, cluster?: Cluster) => boolean;
+  readonly isNeededBy?: (plan: Plan, cluster?: Cluster, focus?: Focus) => boolean;
   /** The collector also runs while ssh is down, because its result says that the node could not be read. */
   readonly runsDisconnected?: true;
   /** The longest time that the caller of a trigger waits for the result, ms. */

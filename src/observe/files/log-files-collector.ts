@@ -1,22 +1,14 @@
 /**
  * Collects what the services of a node write to their log files, and the requests that they log to the journal. Each
- * run lists the files, reads their new bytes, and adds the requests to a history for each unit. Other lines are counted
- * for the collector of log errors, and logs that cannot be read are reported as blind spots.
+ * run lists the files, reads their new bytes, and passes the requests and the other lines to the analysis. Logs that
+ * cannot be read are reported as blind spots.
  */
 
-import { arrivalOf, DELAY_MAX_MS } from '../../logs/access/arrival.ts';
-import type { RequestCount } from '../../logs/access/outcome.ts';
-import { createEchoFilter } from '../../logs/console-requests.ts';
-import { countLines, type ErrorTally, lastErrorMs } from '../../logs/error-tally.ts';
+import { lastErrorMs } from '../../analyse/error-tally.ts';
+import { INTERVAL_MS } from '../../analyse/request-history.ts';
 import { fileEntries } from '../../logs/file-lines.ts';
-import {
-  addRequests,
-  INTERVAL_MS,
-  newRequestHistory,
-  type RequestHistory,
-  trafficOf,
-} from '../../logs/request-history.ts';
 import { pick } from '../../model/collections.ts';
+import type { AccessLogPart } from '../../model/measurement-schema.ts';
 import type { AccessLogSetting } from '../../model/server-configuration.ts';
 import { serviceByUnit } from '../../model/topology/graph.ts';
 import type { UnitName } from '../../model/topology.ts';
@@ -53,14 +45,10 @@ import type { Range, RangeContent } from './read-ranges.ts';
 const IDLE_MS = 60_000;
 /** How far back the first reading of a unit's journal goes, in seconds. */
 const JOURNAL_PAST_S = 900;
-/** The share of a log's delay that remains after each reading in which its lines came sooner. */
-const DELAY_DECAY = 0.9;
 /** An application on one of these ports is a web server itself. */
 const WEB_PORTS = [80, 443];
 /** A journal range of more bytes than this has probably reached its limit, and left out some lines. */
 const FULL_RANGE_BYTES = 0.99 * RANGE_BYTES;
-/** A longer time between two readings means that polling was paused, ms. */
-const PAUSED_MS = 4 * INTERVAL_MS;
 
 /** Stands in for the entry in the list of known servers, for an application that serves users directly. */
 const GENERIC_SERVER = { remedy: 'switch on its access log', loggedBy: undefined };
@@ -70,7 +58,6 @@ type State = LogFinderCache & {
   offsets?: Offsets;
   /** By unit: until when its journal has been read, in seconds on the node's wall clock. */
   readonly journalTimes: Map<UnitName, number>;
-  readonly histories: Map<UnitName, RequestHistory>;
   /** By log: the `unrotatedPath` of its files, or the name of a unit for its journal. */
   readonly qualities: Map<string, LogQuality>;
   /** Whether any log has had a request or an error within the last `IDLE_MS`. */
@@ -210,34 +197,6 @@ const updateQuality = ({ qualities }: State, { range, content }: RangeResult): v
   qualities.set(key, qualityAfter(previous, relevantContent, { unit, isSampled, isUndated }));
 };
 
-/** The times of a reading, ms: on the node's wall clock and on ours, and of the reading before on ours. */
-type ReadingTimes = { readonly nodeNowMs: number; readonly nowMs: number; readonly previousMs: number };
-
-/** The requests of a range with their times on our clock, and how late its lines are. */
-const datedRequests = ({ range, content }: RangeResult, times: ReadingTimes) => {
-  const { age, file, bytes, skipped, settings } = range;
-  const arrival = arrivalOf({ ...times, ...content, age, writtenMs: file?.writtenMs });
-  // The end of a file that grows too fast is a sample of all that was written, unless we have paused.
-  const weight = times.nowMs - times.previousMs > PAUSED_MS ? 1 : 1 + skipped / bytes;
-  const requests = content.requests.map((request) => ({
-    ...pick(request, 'path', 'outcome', 'othersServed', 'meanMs', 'histogram'),
-    count: request.count * weight,
-    atMs: arrival.atMsOf(request.loggedMs),
-  }));
-  const flushDelaysMs = settings.map(({ flushMs = 0 }) => (flushMs <= DELAY_MAX_MS ? flushMs : 0));
-  return { requests, delayMs: Math.max(arrival.delayMs, ...flushDelaysMs) };
-};
-
-const addToHistory = (
-  history: RequestHistory,
-  requests: readonly (RequestCount & { readonly atMs: number })[],
-) => {
-  // Requests within the same few seconds belong to one interval, even if they are from different files.
-  const intervals = Map.groupBy(requests, ({ atMs }) => Math.ceil(atMs / INTERVAL_MS));
-  for (const [, counts] of [...intervals].toSorted(([a], [b]) => a - b))
-    addRequests(history, Math.max(counts[0]?.atMs ?? 0, history.recent.at(-1)?.atMs ?? 0), counts);
-};
-
 /**
  * Whether the log of this result may hold only errors, so that its requests say nothing about the share of failures.
  */
@@ -255,34 +214,21 @@ const mayHoldOnlyErrors = ({ qualities, servers }: State, { range, content }: Ra
   );
 };
 
-/** Adds the requests of a reading to the histories of their units. */
-const countRequests = (state: State, results: readonly RangeResult[], times: ReadingTimes): void => {
-  const countableResults = results.filter(
-    (result) => result.content.requests.length > 0 && !mayHoldOnlyErrors(state, result),
-  );
-  for (const [unit, unitResults] of Map.groupBy(countableResults, ({ range }) => range.unit)) {
-    const datedResults = unitResults.map((result) => datedRequests(result, times));
-    const previousHistory = state.histories.get(unit);
-    // If our clock was set back, the history would stay in the future.
-    const history =
-      previousHistory && (previousHistory.recent.at(-1)?.atMs ?? 0) <= times.nowMs
-        ? previousHistory
-        : newRequestHistory();
-    history.delayMs = Math.max(
-      Math.floor(history.delayMs * DELAY_DECAY),
-      ...datedResults.map(({ delayMs }) => delayMs),
-    );
-    state.histories.set(unit, history);
-    addToHistory(
-      history,
-      datedResults.flatMap(({ requests }) => requests),
-    );
-  }
-};
+/** Returns the parts of the logs whose requests show how many of them fail. */
+const accessLogParts = (state: State, results: readonly RangeResult[]): readonly AccessLogPart[] =>
+  results
+    .filter((result) => result.content.requests.length > 0 && !mayHoldOnlyErrors(state, result))
+    .map(({ range, content }) => ({
+      ...pick(range, 'unit', 'age', 'bytes', 'skipped'),
+      requests: content.requests.map(({ mayOmitSuccesses: _, ...request }) => request),
+      lastLineMs: content.lastLineMs,
+      writtenMs: range.file?.writtenMs,
+      flushDelaysMs: range.settings.flatMap(({ flushMs }) => flushMs ?? []),
+    }));
 
-/** Adds the lines that are not requests to the tally of their log. The first reading supplies the tally's `past`. */
-const countTextLines = (
-  { fileTallies, snapshot }: CollectorRun,
+/** Passes on the lines that are not requests, with the time that they cover. */
+const reportTextLines = (
+  { analyse, snapshot }: CollectorRun,
   { files, nowMs }: FoundLogs,
   results: readonly RangeResult[],
 ): void => {
@@ -296,10 +242,7 @@ const countTextLines = (
     const upMs = (snapshot?.monotonicMs ?? 0) - (unitIn(snapshot, file.unit)?.activeEnterMs ?? 0);
     const fromMs = Math.min(file.path === log ? nowMs - upMs : file.writtenMs, head[0]?.atMs ?? nowMs);
     const unread = tail[0] ? [{ fromMs: head.at(-1)?.atMs ?? fromMs, toMs: tail[0].atMs }] : [];
-    const tally: ErrorTally = fileTallies.get(log) ?? { errorGroups: new Map(), ordinaryGroups: new Map() };
-    const past = { fromMs: tally.past?.fromMs ?? fromMs, unread: [...(tally.past?.unread ?? []), ...unread] };
-    fileTallies.set(log, { ...tally, past });
-    countLines(tally, createEchoFilter()([...head, ...tail]));
+    analyse({ kind: 'file-lines', log, lines: [...head, ...tail], coverage: { fromMs, unread } });
   }
 };
 
@@ -334,7 +277,7 @@ const readLogs = async (
   const timedOutRange = fileRanges.find((range) => !fileResults.some((result) => result.range === range));
   const rangesOfOtherFiles = fileRanges.filter(({ file }) => file !== timedOutRange?.file);
   state.offsets = offsetsAfter(foundLogs.files, rangesOfOtherFiles, fileResults, state.offsets);
-  countTextLines(run, foundLogs, fileResults);
+  reportTextLines(run, foundLogs, fileResults);
   forgetInactiveLogs(state, foundLogs, journals);
 
   const journalRanges = journals.flatMap((unit) => journalRange(unit, foundLogs, state) ?? []);
@@ -423,10 +366,10 @@ const expireServers = ({ clock }: CollectorRun, state: State, runningUnits: stri
 };
 
 /** Whether any log has had a request or an error within the last `IDLE_MS`. */
-const isBusy = ({ fileTallies, clock }: CollectorRun, { histories }: State, { nowMs }: FoundLogs): boolean =>
-  [...histories.values()].some(
+const isBusy = ({ analysis, clock }: CollectorRun, { nowMs }: FoundLogs): boolean =>
+  [...analysis.requests.values()].some(
     ({ recent, delayMs }) => clock.now() - (recent.at(-1)?.atMs ?? 0) < IDLE_MS + delayMs,
-  ) || [...fileTallies.values()].some((tally) => nowMs - lastErrorMs(tally) < IDLE_MS);
+  ) || [...analysis.logs.files.values()].some((tally) => nowMs - lastErrorMs(tally) < IDLE_MS);
 
 export const logFilesCollector = defineCollector({
   name: 'traffic',
@@ -438,24 +381,24 @@ export const logFilesCollector = defineCollector({
   isRoutine: () => true,
   suppliesCollector: 'logErrors',
   keepsState: true,
-  newState: (): State => ({ journalTimes: new Map(), histories: new Map(), qualities: new Map() }),
+  newState: (): State => ({ journalTimes: new Map(), qualities: new Map() }),
   read: async (run, state) => {
-    const { shell, snapshot, topology, clock } = run;
+    const { shell, snapshot, topology, clock, analysis, analyse } = run;
     if (snapshot === undefined || topology.services.length === 0) return undefined;
     const owners = logOwners(topology, run.units);
     const runningUnits = owners.units.filter((unit) => isUp(unitIn(snapshot, unit))).join();
     const unitList = `${owners.units} ${owners.proxies} ${runningUnits}`;
-    if (state.idle?.units === unitList && clock.monotonic() - state.idle.atMs < IDLE_MS) return [];
+    if (state.idle?.units === unitList && clock.monotonic() - state.idle.atMs < IDLE_MS)
+      return analysis.results.traffic;
 
     expireServers(run, state, runningUnits);
     const logs = await readAndSearch(run, state, owners);
     if (logs === undefined) return undefined;
-    if (logs.reading === undefined) return [];
+    if (logs.reading === undefined) return analyse({ kind: 'no-access-logs' }).traffic;
     const { foundLogs, reading } = logs;
     const { servers } = reading;
     const nowMs = clock.now();
     const previousMs = nowMs - (clock.monotonic() - (state.readAtMs ?? clock.monotonic()));
-    countRequests(state, reading.results, { nodeNowMs: nowMs + reading.nodeClockAheadMs, nowMs, previousMs });
     state.readAtMs = clock.monotonic();
 
     const blindSpots = [
@@ -463,12 +406,17 @@ export const logFilesCollector = defineCollector({
       ...reading.unread.map(({ unit }) => ({ unit, ...TOO_SLOW })),
     ];
     for (const { unit: _, ...blindSpot } of blindSpots) shell.reportBlindSpot(blindSpot);
-    state.needsFullSpeed = isBusy(run, state, foundLogs);
-    const isIdle = foundLogs.files.length + state.histories.size + servers.length + blindSpots.length === 0;
-    state.idle = isIdle ? { units: unitList, atMs: clock.monotonic() } : undefined;
-    return [...state.histories].map(([unit, history]) => {
-      const isIncomplete = blindSpots.some((blindSpot) => blindSpot.unit === unit);
-      return { unit, ...trafficOf(history, nowMs), ...(isIncomplete && { isIncomplete }) };
+    const { traffic } = analyse({
+      kind: 'requests',
+      atMs: nowMs,
+      nodeNowMs: nowMs + reading.nodeClockAheadMs,
+      previousMs,
+      parts: accessLogParts(state, reading.results),
+      incompleteUnits: blindSpots.flatMap(({ unit }) => unit ?? []),
     });
+    state.needsFullSpeed = isBusy(run, foundLogs);
+    const isIdle = foundLogs.files.length + analysis.requests.size + servers.length + blindSpots.length === 0;
+    state.idle = isIdle ? { units: unitList, atMs: clock.monotonic() } : undefined;
+    return traffic;
   },
 });

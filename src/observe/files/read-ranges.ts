@@ -3,9 +3,9 @@
  * addresses and query strings never leave the node, and passes on the last of the other lines.
  */
 
-import type { RequestCount } from '../../logs/access/outcome.ts';
+import { INTERVAL_MS } from '../../analyse/request-history.ts';
 import { classify, type OutcomeRule } from '../../logs/access/outcome.ts';
-import { INTERVAL_MS } from '../../logs/request-history.ts';
+import type { RequestCount } from '../../model/measurement-schema.ts';
 import { withKillTimeout } from '../../model/text/shell-quote.ts';
 import { type Command, type Lines, marker, splitAtMarkers } from '../collect/parts.ts';
 import { asOneLine, awkPrograms } from './awk-programs.ts';

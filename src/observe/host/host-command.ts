@@ -3,9 +3,9 @@
  * shutdown, and parses its output. No rights are needed. Pure.
  */
 
-import { MAX_FAILED_UNITS } from '../../diagnose/health/failed-steps.ts';
-import { mountAbove } from '../../diagnose/health/host-faults.ts';
+import { MAX_FAILED_UNITS } from '../../model/collector-results.ts';
 import type { FileSystem, HostFacts } from '../../model/host.ts';
+import { mountAbove } from '../../model/mounts.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { remoteSequence, withKillTimeout } from '../../model/text/shell-quote.ts';
 import { type Command, marker, splitAtMarkers } from '../collect/parts.ts';

@@ -1,28 +1,19 @@
 /**
- * Collects the errors that the units of a node log again and again. The collector counts the lines of the journal feed
- * in one tally for each service. When an error begins to repeat, it reads the service's older log once, to learn
- * whether the error is new. observe/files/ counts the lines of log files.
+ * Passes the lines of a node's journal feed to the analysis of repeating errors. When an error begins to repeat, the
+ * collector reads the service's older log once, which shows whether it is new. observe/files/ reads log files.
  */
 
-import { needsOrdinaryLogLines } from '../../diagnose/clues/clues.ts';
+import { MAX_EPISODE_MS, type Span } from '../../analyse/episodes.ts';
+import { journalsWithoutPast } from '../../analyse/log-errors.ts';
 import { skewMsOf, wallReading } from '../../logs/align-clocks.ts';
-import { createEchoFilter } from '../../logs/console-requests.ts';
-import { MAX_EPISODE_MS, type Span } from '../../logs/episodes.ts';
-import {
-  countLines,
-  type ErrorTally,
-  errorPatterns,
-  mayRepeat,
-  repeatingErrors,
-} from '../../logs/error-tally.ts';
-import type { ErrorPattern } from '../../model/log.ts';
 import type { LogLine, LogObservation, NodeUnits, WallReading } from '../../model/observation.ts';
 import { otherAccountUnits, serviceByUnit } from '../../model/topology/graph.ts';
 import type { UnitName } from '../../model/topology.ts';
-import { resolveUnitAliases, withWatchedAlias } from '../../model/unit-state.ts';
+import { resolveUnitAliases } from '../../model/unit-state.ts';
 import type { BlindSpotReason } from '../collect/blind-spots.ts';
 import type { CollectorRun } from '../collect/collector.ts';
 import { defineCollector } from '../collect/collector.ts';
+import { isTracing } from '../trace.ts';
 import { entriesOf } from './journal-line.ts';
 import { type JournalQuery, newestOfEach, queryJournal } from './journal-query.ts';
 import { withUserManagers } from './journalctl.ts';
@@ -37,7 +28,6 @@ const QUIET_MS = 600_000;
 const RETRY_MS = 60_000;
 /** Smaller changes of the node's clock offset are ignored, because they would make every result a new one. */
 const SKEW_TOLERANCE_MS = 1000;
-const MAX_ERRORS_PER_UNIT = 8;
 /** A query for any line of systemd, which shows that the journal reaches back to a certain time. */
 const ANY_SYSTEM_LINE = { withinMs: 30 * MAX_EPISODE_MS, lines: 1, matches: ['_PID=1'] };
 const NO_RESPONSE = { why: 'journalctl did not answer', remedy: 'plasmatop retries automatically' };
@@ -71,10 +61,7 @@ const readHistory = async (query: Query, units: readonly UnitName[], nowMs: numb
 };
 
 type State = {
-  /** By the main unit of a service. Feed lines up to `queriedUntilMs` are skipped, because a query has counted them. */
-  readonly tallies: Map<UnitName, ErrorTally & { readonly queriedUntilMs: number }>;
-  /** Removes the lines that plasmatop's own checks cause. */
-  readonly withoutEchoes: ReturnType<typeof createEchoFilter>;
+  hasStarted?: boolean;
   hasReadRecent?: boolean;
   wallClock?: WallReading;
   /** How far the node's wall clock is ahead of ours. */
@@ -82,54 +69,6 @@ type State = {
   /** The last failed query, and when the feed last dropped lines; monotonic ms. */
   failure?: BlindSpotReason & { readonly atMs: number; readonly withSudo: boolean };
   lastFloodAtMs: number;
-  /** The patterns that were last reported, and when they were counted, monotonic ms. */
-  reported?: { readonly patterns: readonly ErrorPattern[]; readonly atMs: number };
-};
-
-/** Replaces the tally of a service with a new one that counts these lines. */
-const startTally = (state: State, key: UnitName, lines: readonly LogLine[], past?: ErrorTally['past']) => {
-  const tally = {
-    errorGroups: new Map(),
-    ordinaryGroups: new Map(),
-    past,
-    queriedUntilMs: lines.at(-1)?.atMs ?? 0,
-  };
-  countLines(tally, state.withoutEchoes(lines));
-  state.tallies.set(key, tally);
-  return tally;
-};
-
-/** Every change of a count is evaluated and recorded, so the patterns are limited in number and in frequency. */
-const PATTERN_LIMITS = { latest: 6, frequent: 6, everyMs: 10_000 };
-
-/** The latest patterns of one log, and the most frequent of the others. */
-const notablePatterns = (patterns: readonly ErrorPattern[]): readonly ErrorPattern[] => [
-  ...patterns
-    .slice(0, -PATTERN_LIMITS.latest)
-    .toSorted((a, b) => b.count - a.count)
-    .slice(0, PATTERN_LIMITS.frequent),
-  ...patterns.slice(-PATTERN_LIMITS.latest),
-];
-
-/** Returns the notable error patterns of all logs, dated by our clock. A recent non-empty result is reused. */
-const currentPatterns = (
-  { snapshot, clock, fileTallies }: CollectorRun,
-  state: State,
-): readonly ErrorPattern[] => {
-  const { reported, skewMs } = state;
-  if (reported?.patterns.length && clock.monotonic() - reported.atMs < PATTERN_LIMITS.everyMs)
-    return reported.patterns;
-  const patterns = [...state.tallies.values(), ...fileTallies.values()]
-    .flatMap((tally) => notablePatterns(errorPatterns(tally)))
-    .map((pattern) =>
-      withWatchedAlias(snapshot, {
-        ...pattern,
-        firstMs: pattern.firstMs - skewMs,
-        lastMs: pattern.lastMs - skewMs,
-      }),
-    );
-  state.reported = { patterns, atMs: clock.monotonic() };
-  return patterns;
 };
 
 const journalFeedState = ({ cluster, node }: CollectorRun) =>
@@ -171,8 +110,8 @@ const prepareQuery = (run: CollectorRun, state: State): Query => {
   };
 };
 
-/** Starts the tallies with the last few minutes of the journal. */
-const countRecentLines = async (
+/** Reads the last few minutes of the journal. */
+const readRecentLines = async (
   run: CollectorRun,
   state: State,
   query: Query,
@@ -186,25 +125,39 @@ const countRecentLines = async (
   state.hasReadRecent = entries !== undefined && state.failure === undefined;
   state.wallClock = wallReading(entries ?? []) ?? state.wallClock;
   const lines = (entries ?? []).map(({ line }) => line);
-  for (const [key, group] of Map.groupBy(lines, ({ unit }) => tallyKeyOf(run, unit)))
-    startTally(state, key, group);
+  if (run.shell.signal.aborted) return;
+  for (const [log, group] of Map.groupBy(lines, ({ unit }) => tallyKeyOf(run, unit)))
+    run.analyse({ kind: 'journal-history', log, lines: group });
 };
 
-const countFeedBatch = (
+const reportFeedBatch = (
   run: CollectorRun,
   state: State,
-  batch: LogObservation,
+  { lines, wall, dropped }: LogObservation,
   units: readonly UnitName[],
 ): void => {
-  state.wallClock = batch.wall ?? state.wallClock;
-  if (batch.dropped > 0) state.lastFloodAtMs = run.clock.monotonic();
-  for (const [name, lines] of Map.groupBy(state.withoutEchoes(batch.lines), ({ unit }) => unit)) {
+  state.wallClock = wall ?? state.wallClock;
+  if (dropped > 0) state.lastFloodAtMs = run.clock.monotonic();
+  const logs = new Map<UnitName, UnitName>();
+  for (const name of new Set(lines.map(({ unit }) => unit))) {
     const [unit = name] = resolveUnitAliases(run.snapshot, [name]);
-    if (!units.includes(unit)) continue;
-    const key = tallyKeyOf(run, unit);
-    const tally = state.tallies.get(key) ?? startTally(state, key, []);
-    const newLines = lines.filter(({ atMs }) => atMs > tally.queriedUntilMs);
-    countLines(tally, newLines);
+    if (units.includes(unit)) logs.set(name, tallyKeyOf(run, unit));
+  }
+  run.analyse({ kind: 'journal-lines', lines, logs });
+};
+
+/** Reads the older logs that the analysis asks for. */
+const readMissingHistories = async (
+  run: CollectorRun,
+  query: Query,
+  units: readonly UnitName[],
+  nodeNowMs: number,
+): Promise<void> => {
+  const withOrdinary = isTracing() || run.focus?.needsOrdinaryLogLines() === true;
+  for (const log of journalsWithoutPast(run.analysis.logs, nodeNowMs, withOrdinary)) {
+    const serviceUnits = units.filter((unit) => tallyKeyOf(run, unit) === log);
+    const history = serviceUnits.length > 0 && (await readHistory(query, serviceUnits, nodeNowMs));
+    if (history && !run.shell.signal.aborted) run.analyse({ kind: 'journal-history', log, ...history });
   }
 };
 
@@ -226,40 +179,25 @@ export const logErrorsCollector = defineCollector({
   everyMs: 2000,
   isDue: (_, previous) => previous === undefined,
   priority: 0,
-  newState: (): State => ({
-    tallies: new Map(),
-    withoutEchoes: createEchoFilter(),
-    skewMs: 0,
-    lastFloodAtMs: -Infinity,
-  }),
+  newState: (): State => ({ skewMs: 0, lastFloodAtMs: -Infinity }),
   read: async (run, state) => {
-    const { shell, node, topology, snapshot, cluster, clock, takeLogs, fileTallies } = run;
-    if (snapshot === undefined || topology.services.length === 0) return undefined;
+    const { shell, topology, snapshot, clock, takeLogs, analyse } = run;
+    // The analysis outlasts a change of the configuration, so a cancelled run must not add to that of its successor.
+    if (snapshot === undefined || topology.services.length === 0 || shell.signal.aborted) return undefined;
+    if (!state.hasStarted) analyse({ kind: 'journal-start' });
+    state.hasStarted = true;
     const batches = takeLogs?.() ?? [];
     const units = unitsToCount(run, snapshot);
     const query = prepareQuery(run, state);
-    if (!state.hasReadRecent && units.length > 0) await countRecentLines(run, state, query, units);
-    for (const batch of batches) countFeedBatch(run, state, batch, units);
+    if (!state.hasReadRecent && units.length > 0) await readRecentLines(run, state, query, units);
+    if (shell.signal.aborted) return undefined;
+    for (const batch of batches) reportFeedBatch(run, state, batch, units);
 
     const skewMs = skewMsOf(state.wallClock, snapshot);
     if (Math.abs(skewMs - state.skewMs) > SKEW_TOLERANCE_MS) state.skewMs = skewMs;
-    const nodeNowMs = clock.now() + state.skewMs;
-    // While a fault has no explanation, repeated lines count even if they do not look like errors.
-    const includesOrdinary = cluster !== undefined && needsOrdinaryLogLines(cluster, node.name);
-    for (const [key, tally] of state.tallies) {
-      const serviceUnits = units.filter((unit) => tallyKeyOf(run, unit) === key);
-      const needsHistory =
-        tally.past === undefined && serviceUnits.length > 0 && mayRepeat(tally, nodeNowMs, includesOrdinary);
-      if (!needsHistory) continue;
-      const history = await readHistory(query, serviceUnits, nodeNowMs);
-      if (history !== undefined) startTally(state, key, history.lines, history.past);
-    }
-
+    const atMs = clock.now();
+    await readMissingHistories(run, query, units, atMs + state.skewMs);
     shell.reportBlindSpot(currentBlindSpot(run, state));
-    const errors = [...state.tallies.values(), ...fileTallies.values()]
-      .flatMap((tally) => repeatingErrors(tally, nodeNowMs, includesOrdinary).slice(-MAX_ERRORS_PER_UNIT))
-      .map((error) => withWatchedAlias(snapshot, { ...error, sinceMs: error.sinceMs - state.skewMs }));
-    const patterns = currentPatterns(run, state);
-    return { errors, ...(patterns.length > 0 && { patterns }) };
+    return analyse({ kind: 'logs-read', atMs, skewMs: state.skewMs }).logErrors;
   },
 });

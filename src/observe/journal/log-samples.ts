@@ -2,27 +2,15 @@
  * Collects the logs of units that have a fault: their last lines, and a sample of what they log while they are healthy.
  */
 
-import { nodesToDiagnose } from '../../diagnose/clues/clues.ts';
-import { isAgeUnknown } from '../../diagnose/reasons/cause-text.ts';
 import { LOG_LINES_KEPT } from '../../facts/pushed-events.ts';
 import { redactLogLine } from '../../logs/file-lines.ts';
 import type { JournalRecord } from '../../logs/journal-record.ts';
-import { type AgedLine, sampleOf, withFileLines, workedAgoMs } from '../../logs/new-lines.ts';
 import { withShortTraces } from '../../logs/records.ts';
-import type { Cluster } from '../../model/cluster.ts';
 import { MAX_EPISODE_GAP_MS } from '../../model/fault-series.ts';
-import { hasSubject, instanceSubject } from '../../model/finding.ts';
 import { withInvocations } from '../../model/invocations.ts';
-import type { LogSample } from '../../model/log.ts';
-import { instanceAt, passesChecks } from '../../model/lookup.ts';
+import type { LogExcerpt } from '../../model/measurement-schema.ts';
 import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
-import {
-  isFailing,
-  isInRestartLoop,
-  resolveUnitAliases,
-  unitIn,
-  withWatchedAlias,
-} from '../../model/unit-state.ts';
+import { isFailing, isInRestartLoop, resolveUnitAliases, withWatchedAlias } from '../../model/unit-state.ts';
 import { defineCollector } from '../collect/collector.ts';
 import { logOwners } from '../files/finder.ts';
 import { readFiles } from '../files/read-lines.ts';
@@ -35,42 +23,18 @@ const SAMPLE_QUERY = { withinMs: 7 * 86_400_000, lines: 300 };
 /** The backlog reads this many more lines than are kept, because a message may precede a long stack trace. */
 const TRACE_LINES = 400;
 
-/** The lines of a unit with their ages at the time of the snapshot, oldest first. `records` are newest first. */
-export const agedLinesOf = (
+/** The lines of a unit with their times since the boot, oldest first. `records` are newest first. */
+export const journalExcerptOf = (
   records: readonly JournalRecord[],
   { unit, id = unit }: Pick<UnitFacts, 'unit' | 'id'>,
   { bootId, monotonicMs }: Pick<NodeUnits, 'bootId' | 'monotonicMs'>,
-): readonly AgedLine[] => {
+): LogExcerpt['journal'] => {
   const entries = entriesOf(records.toReversed(), new Set([id]));
   return withInvocations(entries.map(({ line }) => line)).map((line, index) => {
     const { boot, monotonicUs = 0 } = entries[index] ?? {};
     const isThisBoot = monotonicMs !== undefined && boot === bootId?.replaceAll('-', '');
-    return { line: { ...line, unit }, agoMs: isThisBoot ? monotonicMs - monotonicUs / 1000 : Infinity };
+    return { line: { ...line, unit }, uptimeMs: isThisBoot ? monotonicUs / 1000 : undefined };
   });
-};
-
-/** The node's units that have a fault, with their causes, and then the healthy peers of faulty units elsewhere. */
-const unitsToSample = (cluster: Cluster, node: string, snapshot: NodeUnits) => {
-  const causes = [...cluster.causes, ...cluster.warnings].filter((cause) =>
-    nodesToDiagnose([cause], cluster).has(node),
-  );
-  return [...new Set(causes.flatMap(({ services }) => services))]
-    .flatMap((service) => {
-      const instance = instanceAt(cluster, { service, node });
-      const unit = instance?.unit && unitIn(snapshot, instance.unit.unit);
-      if (instance === undefined || unit === undefined) return [];
-      const cause = causes.find((candidate) => hasSubject(candidate, instanceSubject(instance)));
-      return cause !== undefined || passesChecks(instance) ? [{ unit, cause }] : [];
-    })
-    .toSorted((a, b) => Number(a.cause === undefined) - Number(b.cause === undefined))
-    .slice(0, MAX_SAMPLED_UNITS);
-};
-
-/** When a unit last worked according to its log, by our clock, ms. */
-const lastWorkedAtMs = (lines: readonly AgedLine[], snapshot: NodeUnits): number | undefined => {
-  const agoMs = workedAgoMs(lines);
-  // A line of an earlier boot has no age, but is older than this boot.
-  return agoMs && snapshot.atMs - Math.min(agoMs, snapshot.monotonicMs ?? 0);
 };
 
 export const logSamplesCollector = defineCollector({
@@ -89,13 +53,13 @@ export const logSamplesCollector = defineCollector({
       state.isSudoRefused ||= sudo && kind === 'refused';
     };
     const atMs = clock.now();
-    const samples: LogSample[] = [];
-    const targets = unitsToSample(cluster, node.name, snapshot);
+    const excerpts: LogExcerpt[] = [];
+    const targets = run.focus?.unitsToSample(snapshot).slice(0, MAX_SAMPLED_UNITS) ?? [];
     if (targets.length === 0) return undefined;
     const fileQuery = { ...SAMPLE_QUERY, units: targets.map(({ unit }) => unit.unit) };
     const files = await readFiles(shell, logOwners(run.topology, run.units), fileQuery);
     // Each unit has a query of its own, so that one that floods its log hides no other.
-    for (const { unit, cause } of targets) {
+    for (const { unit, onset } of targets) {
       const records = await queryJournal(shell, {
         ...SAMPLE_QUERY,
         units: [unit.id ?? unit.unit],
@@ -106,17 +70,20 @@ export const logSamplesCollector = defineCollector({
       const fileLines = files.entries.flatMap(({ line }) =>
         line.unit === unit.unit ? redactLogLine(line) : [],
       );
-      const journalLines = agedLinesOf(records, unit, snapshot);
-      const nodeTimeAtSnapshotMs = files.nowMs - (atMs - snapshot.atMs);
-      const lines = withFileLines(journalLines, fileLines, nodeTimeAtSnapshotMs);
-      const faultOnset = cause && {
-        run: unit.invocation,
-        agoMs: isAgeUnknown(cause, cluster.facts) ? undefined : snapshot.atMs - cause.changeInterval.fromMs,
-      };
-      const workedAtMs = lastWorkedAtMs(journalLines, snapshot);
-      samples.push({ unit: unit.unit, atMs, workedAtMs, ...sampleOf(lines, faultOnset) });
+      excerpts.push({
+        unit: unit.unit,
+        journal: journalExcerptOf(records, unit, snapshot),
+        fileLines,
+        onset,
+      });
     }
-    return samples.length === 0 ? undefined : samples;
+    if (excerpts.length === 0) return undefined;
+    const times = {
+      atMs: snapshot.atMs,
+      uptimeMs: snapshot.monotonicMs ?? 0,
+      wallMs: files.nowMs - (atMs - snapshot.atMs),
+    };
+    return run.analyse({ kind: 'log-excerpts', atMs, snapshot: times, excerpts }).logSamples;
   },
 });
 

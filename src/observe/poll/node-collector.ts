@@ -3,9 +3,11 @@
  * this.
  */
 
+import { addMeasurement, newNodeAnalysis } from '../../analyse/analyse.ts';
 import type { BlindSpot } from '../../model/blind-spot.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { RESULT_NAMES } from '../../model/collector-results.ts';
+import type { Focus } from '../../model/focus.ts';
 import type { Inventory, NodeName } from '../../model/inventory.ts';
 import type { LogObservation, NodeUnits } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
@@ -30,6 +32,7 @@ import { type SnapshotResult, takeSnapshot } from '../systemd/snapshot.ts';
 import { triggerNames } from '../systemd/triggers.ts';
 import { createUnitDetails, unhealthyUnits } from '../systemd/unit-details.ts';
 import { createUsageMeter } from '../systemd/usage.ts';
+import { trace } from '../trace.ts';
 import { COLLECTORS } from './collectors.ts';
 
 /** No signal reports CPU and memory usage, so a snapshot is taken this often, however idle the node is. */
@@ -41,7 +44,7 @@ const DETAILS_TIMEOUT_MS = 5000;
 /** The state of each node's collectors that survives a change of the configuration, e.g. by discovery. */
 export type CollectorMemories = WeakMap<
   SshConnection,
-  Pick<CollectorRun, 'fileTallies'> & {
+  Pick<CollectorRun, 'analysis'> & {
     readonly states: Map<string, unknown>;
     readonly blindSpots: Map<string, readonly BlindSpot[]>;
   }
@@ -53,6 +56,8 @@ type NodeCollectorOptions = {
   readonly memories?: CollectorMemories;
   /** Returns the newest evaluation, if there is one. */
   readonly cluster?: () => Cluster | undefined;
+  /** Without this, nothing is read that only a fault or a suspicion calls for. */
+  readonly focusOn?: (cluster: Cluster, node: NodeName) => Focus;
 };
 
 export type NodeCollector = ReturnType<typeof createNodeCollector>;
@@ -81,7 +86,7 @@ const toCollected = (name: string, node: NodeName, result: unknown): Collected |
 /** Creates the state of all collectors for one node. Nothing is sent until a method is called. */
 export const createNodeCollector = (
   context: CollectorContext & { readonly connection: SshConnection },
-  { optInCollectors, memories, cluster = () => undefined }: NodeCollectorOptions,
+  { optInCollectors, memories, focusOn, cluster = () => undefined }: NodeCollectorOptions,
 ) => {
   const { node, connection, topology, clock } = context;
   const units = watchedUnits(topology, node);
@@ -89,12 +94,11 @@ export const createNodeCollector = (
   const withUsage = createUsageMeter();
   const memory = memories?.get(connection) ?? {
     states: new Map(),
-    fileTallies: new Map(),
+    analysis: newNodeAnalysis(),
     blindSpots: new Map(),
   };
   memories?.set(connection, memory);
-  const { states, fileTallies, blindSpots } = memory;
-  const sharedContext = { ...context, fileTallies };
+  const { states, analysis, blindSpots } = memory;
   // User units are on another bus, whose signals are not received.
   const signalFeed = units.some(isUserUnit) ? undefined : context.signalFeed;
   let firstSnapshot: Promise<unknown> | undefined;
@@ -139,6 +143,21 @@ export const createNodeCollector = (
     return { ok: true, snapshot: withDetails(snapshot) };
   };
 
+  const currentKnowledge = () => {
+    const evaluation = cluster();
+    return {
+      cluster: evaluation,
+      focus: evaluation && focusOn?.(evaluation, node.name),
+      // Just after the configuration has changed, only the facts have a snapshot.
+      snapshot: lastSnapshot ?? evaluation?.facts.units.get(node.name),
+    };
+  };
+  const analyse: CollectorRun['analyse'] = (measurement) => {
+    trace({ kind: 'measured', node: node.name, measurement });
+    return addMeasurement(analysis, measurement, { ...currentKnowledge(), isOnce: context.isOnce });
+  };
+  const sharedContext = { ...context, analysis, analyse };
+
   /** Gives a collector its state and its connection for this node. */
   const bindCollector = ({ read, newState, ...collector }: Collector) => {
     const { name, blindSpot, priority, limits } = collector;
@@ -150,16 +169,15 @@ export const createNodeCollector = (
     const collect = async (signal: AbortSignal, request?: CollectRequest): Promise<Collected | undefined> => {
       // The first snapshot matters most, so no collector may come between its commands.
       if (connection.state().state === 'up') await firstSnapshot;
-      // Just after the configuration has changed, only the facts have a snapshot.
-      const snapshot = lastSnapshot ?? cluster()?.facts.units.get(node.name);
+      const knowledge = currentKnowledge();
       const reports: (readonly BlindSpotReason[])[] = [];
       const shell = shellOn(
         prioritisedConnection,
         { ...limits, signal },
         blindSpot && ((report) => reports.push(report)),
       );
-      const presentUnits = expandUnitPatterns(units, snapshot);
-      const run = { ...sharedContext, ...request, shell, snapshot, units: presentUnits, cluster: cluster() };
+      const presentUnits = expandUnitPatterns(units, knowledge.snapshot);
+      const run = { ...sharedContext, ...request, ...knowledge, shell, units: presentUnits };
       const canRun = connection.state().state === 'up' || collector.runsDisconnected;
       const result = canRun ? await read(run, state) : undefined;
       // The node may be unable to run commands, which a ping on the bus would not show.
@@ -171,7 +189,7 @@ export const createNodeCollector = (
     return {
       ...collector,
       collect,
-      maySlowDown: () => collector.maySlowDown?.(state, cluster()) === true,
+      maySlowDown: () => collector.maySlowDown?.(state, { cluster: cluster(), analysis }) === true,
     };
   };
 

@@ -3,11 +3,11 @@
  * nothing. Once a port has accepted one, the node's own list of listening sockets replaces the next few. That list does
  * not reveal a firewall, so a real connection is still made as often as the other checks renew theirs.
  */
-import { DEFAULT_SLOW_MS } from '../../diagnose/health/check-verdict.ts';
+
 import type { Clock } from '../../lib/clock.ts';
 import type { CheckId, CheckTarget, NodeName } from '../../model/inventory.ts';
 import type { ProbeResult } from '../../model/observation.ts';
-import { STABLE_INTERVAL_MS } from '../../model/topology/check-schedule.ts';
+import { DEFAULT_SLOW_MS, STABLE_INTERVAL_MS } from '../../model/topology/check-schedule.ts';
 import type { Prober } from '../checks/prober.ts';
 import { createRenewalPeriods } from '../checks/renewal.ts';
 import { shellOn } from '../collect/shell.ts';

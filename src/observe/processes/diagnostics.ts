@@ -4,16 +4,6 @@
  * invocation of its unit, and a query is one reading of the node.
  */
 import { isIP } from 'node:net';
-import { nodesToDiagnose } from '../../diagnose/clues/clues.ts';
-import {
-  diagnosedFaultOf,
-  hostNameOf,
-  needsDiagnostics,
-  partnersOf,
-  SSH_PORT,
-  unitDiagnosticsOf,
-  unreachablePartnersOf,
-} from '../../diagnose/health/diagnostics.ts';
 import { checkKindOf } from '../../model/checks/kinds.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import type {
@@ -22,8 +12,10 @@ import type {
   ListeningSocket,
   UnitDiagnostics,
 } from '../../model/diagnostics.ts';
+import type { Focus } from '../../model/focus.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import { instanceAt, nodeByName } from '../../model/lookup.ts';
+import { nodeByName } from '../../model/lookup.ts';
+import { hostNameOf, partnersOf, SSH_PORT } from '../../model/partners.ts';
 import { withKillTimeout } from '../../model/text/shell-quote.ts';
 import { serviceByName } from '../../model/topology/graph.ts';
 import { isUserUnit } from '../../model/topology/service-units.ts';
@@ -166,14 +158,10 @@ const connectTo = async (
 };
 
 /** How the last attempt to connect to this endpoint ended, if there was one. */
-const previousOutcome = (
-  instance: InstanceState,
-  endpoint: { node: NodeName; port: number },
-  cluster: Cluster,
-) =>
-  unitDiagnosticsOf(instance, cluster)?.tries.find(
-    ({ node, port }) => node === endpoint.node && port === endpoint.port,
-  )?.end;
+const previousOutcome = (instance: InstanceState, endpoint: { node: NodeName; port: number }, focus: Focus) =>
+  focus
+    .diagnosticsOf(instance)
+    ?.tries.find(({ node, port }) => node === endpoint.node && port === endpoint.port)?.end;
 
 /** The parsed output of one query, for all failing instances of the node. */
 type NodeReading = {
@@ -189,6 +177,7 @@ type NodeReading = {
 const instanceDiagnostics = (
   instance: InstanceState,
   cluster: Cluster,
+  focus: Focus,
   { atMs, sockets, openFilesOf, tasks, connectOutcomes }: NodeReading,
 ): UnitDiagnostics => {
   const { service, unit } = instance;
@@ -210,7 +199,7 @@ const instanceDiagnostics = (
     tasks: used === undefined || limit === undefined ? undefined : { used, limit },
     files: openFilesOf(unit?.mainPid ?? 0),
     tries: endpointsOf(instance, cluster).flatMap(({ path, ifUnreachable: _, ...endpoint }) => {
-      const outcome = connectOutcomes.get(path) ?? previousOutcome(instance, endpoint, cluster);
+      const outcome = connectOutcomes.get(path) ?? previousOutcome(instance, endpoint, focus);
       return outcome === undefined ? [] : { ...endpoint, end: outcome };
     }),
   };
@@ -221,8 +210,7 @@ const instanceDiagnostics = (
  * unreachable endpoints are tried again.
  */
 const readDiagnostics = async (
-  { shell, clock }: CollectorRun,
-  cluster: Cluster,
+  { shell, clock, cluster, focus }: CollectorRun & { readonly cluster: Cluster; readonly focus: Focus },
   instances: readonly InstanceState[],
   nodesToResolve: readonly NodeName[],
   wasQueriedTwice: (instance: InstanceState) => boolean,
@@ -238,7 +226,7 @@ const readDiagnostics = async (
   const endpoints = instances.flatMap((instance) =>
     endpointsOf(instance, cluster).flatMap((endpoint) => {
       // Only a new attempt can show that the connection works again.
-      if (isUnreachable(previousOutcome(instance, endpoint, cluster)))
+      if (isUnreachable(previousOutcome(instance, endpoint, focus)))
         return { ...endpoint, ifUnreachable: undefined };
       return wasQueriedTwice(instance) ? [] : endpoint;
     }),
@@ -263,7 +251,7 @@ const readDiagnostics = async (
     names: resolvesLocalhost
       ? nodesToResolve.map((node, index) => ({ node, resolves: resolves(index + 1) }))
       : [],
-    instances: instances.map((instance) => instanceDiagnostics(instance, cluster, reading)),
+    instances: instances.map((instance) => instanceDiagnostics(instance, cluster, focus, reading)),
   };
 };
 
@@ -281,27 +269,14 @@ type Targets = { readonly instances: readonly InstanceState[]; readonly nodesToR
 
 const queryCountOf = ({ queryCounts }: State, key: string) => queryCounts.get(key) ?? NO_QUERIES;
 
-const isUndiagnosed = (instance: InstanceState, cluster: Cluster): boolean =>
-  unitDiagnosticsOf(instance, cluster) === undefined;
+const isUndiagnosed = (instance: InstanceState, focus: Focus): boolean =>
+  focus.diagnosticsOf(instance) === undefined;
 
-const wasRunQueriedTwice = (instance: InstanceState, cluster: Cluster, state: State): boolean =>
-  !isUndiagnosed(instance, cluster) && queryCountOf(state, instance.id).queriesOfLastRun >= QUERIES_PER_RUN;
+const wasRunQueriedTwice = (instance: InstanceState, focus: Focus, state: State): boolean =>
+  !isUndiagnosed(instance, focus) && queryCountOf(state, instance.id).queriesOfLastRun >= QUERIES_PER_RUN;
 
-/** Whether earlier diagnostics have found a fault of the instance. */
-const hasDiagnosedFault = (instance: InstanceState | undefined, cluster: Cluster): boolean =>
-  instance !== undefined &&
-  (diagnosedFaultOf(instance, cluster) !== undefined || unreachablePartnersOf(instance, cluster).length > 0);
-
-const chooseTargets = (cluster: Cluster, node: NodeName, { lastResult }: State): Targets => {
-  const isNodeInvolved =
-    // A failing unit is not listed as a cause while another process answers at its port.
-    cluster.facts.units.get(node)?.units.some(isFailing) ||
-    nodesToDiagnose(cluster.causes, cluster).has(node) ||
-    // A diagnosis can move the node into a cause that has enough sample nodes without it.
-    lastResult?.instances.some(({ service }) =>
-      hasDiagnosedFault(instanceAt(cluster, { service, node }), cluster),
-    );
-  const failingInCluster = isNodeInvolved ? [...cluster.instances.values()].filter(needsDiagnostics) : [];
+const chooseTargets = (cluster: Cluster, focus: Focus, node: NodeName, { lastResult }: State): Targets => {
+  const failingInCluster = focus.instancesToDiagnose(lastResult);
   const instances = failingInCluster.filter((instance) => instance.node === node).slice(0, MAX_INSTANCES);
   // The partners of failing instances on other nodes count too, so that the lookups of the nodes can be compared.
   const partners = [...instances, ...failingInCluster]
@@ -316,16 +291,14 @@ const chooseTargets = (cluster: Cluster, node: NodeName, { lastResult }: State):
 /** Whether a target is new, or must be diagnosed again: for the second time, or to notice its repair. */
 const isQueryDue = (
   { instances, nodesToResolve }: Targets,
-  cluster: Cluster,
+  focus: Focus,
   state: State,
   nowMs: number,
 ): boolean => {
   const hasWaited = nowMs - state.queriedMs >= REPEAT_AFTER_MS;
   const isInstanceDue = (instance: InstanceState): boolean => {
-    if (isUndiagnosed(instance, cluster)) return queryCountOf(state, instance.id).runs < MAX_RUNS;
-    return (
-      hasWaited && (!wasRunQueriedTwice(instance, cluster, state) || hasDiagnosedFault(instance, cluster))
-    );
+    if (isUndiagnosed(instance, focus)) return queryCountOf(state, instance.id).runs < MAX_RUNS;
+    return hasWaited && (!wasRunQueriedTwice(instance, focus, state) || focus.hasDiagnosedFault(instance));
   };
   const hasNewName = nodesToResolve.some((name) => queryCountOf(state, name).queriesOfLastRun === 0);
   const mayRetry = state.failuresInRow < MAX_FAILURES_IN_ROW || hasWaited;
@@ -333,11 +306,11 @@ const isQueryDue = (
 };
 
 /** Stores the result of a successful query, and counts the query for each of its targets. */
-const recordResult = (state: State, result: Diagnostics, { instances }: Targets, cluster: Cluster): void => {
+const recordResult = (state: State, result: Diagnostics, { instances }: Targets, focus: Focus): void => {
   state.failuresInRow = 0;
   state.lastResult = result;
   const idsWithNewRun = new Set<string>(
-    instances.filter((instance) => isUndiagnosed(instance, cluster)).map(({ id }) => id),
+    instances.filter((instance) => isUndiagnosed(instance, focus)).map(({ id }) => id),
   );
   for (const [key, { runs, queriesOfLastRun }] of state.queryCounts) {
     if (idsWithNewRun.has(key)) state.queryCounts.set(key, { runs: runs + 1, queriesOfLastRun: 1 });
@@ -369,20 +342,25 @@ export const diagnosticsCollector = defineCollector({
   priority: 1,
   newState: (): State => ({ queriedMs: -Infinity, failuresInRow: 0, queryCounts: new Map() }),
   read: async (run, state) => {
-    const { cluster, clock } = run;
-    if (cluster === undefined) return undefined;
-    const targets = chooseTargets(cluster, run.node.name, state);
+    const { cluster, focus, clock } = run;
+    if (cluster === undefined || focus === undefined) return undefined;
+    const targets = chooseTargets(cluster, focus, run.node.name, state);
     const { instances, nodesToResolve } = targets;
     // The counts of former targets are dropped, so that their next fault is diagnosed anew.
     const keys = [...instances.map(({ id }) => id), ...nodesToResolve];
     state.queryCounts = new Map(keys.map((key) => [key, queryCountOf(state, key)]));
-    if (isQueryDue(targets, cluster, state, clock.monotonic())) {
+    if (isQueryDue(targets, focus, state, clock.monotonic())) {
       const wasQueriedTwice = (instance: InstanceState): boolean =>
-        wasRunQueriedTwice(instance, cluster, state);
-      const result = await readDiagnostics(run, cluster, instances, nodesToResolve, wasQueriedTwice);
+        wasRunQueriedTwice(instance, focus, state);
+      const result = await readDiagnostics(
+        { ...run, cluster, focus },
+        instances,
+        nodesToResolve,
+        wasQueriedTwice,
+      );
       state.queriedMs = clock.monotonic();
       if (result === undefined) state.failuresInRow += 1;
-      else recordResult(state, result, targets, cluster);
+      else recordResult(state, result, targets, focus);
     }
     state.lastResult &&= restrictTo(targets, state.lastResult);
     return state.lastResult;

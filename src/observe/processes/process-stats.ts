@@ -5,10 +5,10 @@
  */
 
 import { isIP } from 'node:net';
-import { SSH_PORT } from '../../diagnose/health/diagnostics.ts';
 import type { ConnectResult, LimitUse } from '../../model/diagnostics.ts';
 import type { InstanceId } from '../../model/inventory.ts';
 import type { UnitFacts } from '../../model/observation.ts';
+import { SSH_PORT } from '../../model/partners.ts';
 import { interruptedUnits } from '../../model/planned-change.ts';
 import type { Endpoint, ProcessFault, ProcessStats } from '../../model/process-stats.ts';
 import { portsOf } from '../../model/topology/graph.ts';

@@ -8,12 +8,7 @@
  * `LASTING_MS` gives the unit's fault.
  */
 
-import { instanceOfUnit } from '../../diagnose/signals/delays.ts';
-import { hopsByAwaitedInstance, waitStates } from '../../diagnose/signals/waits.ts';
 import { pause } from '../../lib/pause.ts';
-import type { ClusterHealth } from '../../model/cluster.ts';
-import type { NodeName } from '../../model/inventory.ts';
-import { assessmentOf } from '../../model/lookup.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { serviceByUnit } from '../../model/topology/graph.ts';
@@ -83,16 +78,6 @@ const segmentsIn = (processes: readonly Process[], { archive }: TitleRules) => {
     ...(written && { writtenSegment: written.capture }),
     ...(awaited && { awaitedSegment: awaited.capture }),
   };
-};
-
-/** Whether other instances wait for this unit, with a delay that the diagnosis rates as harmful. */
-const causesHarmfulDelay = (cluster: ClusterHealth, node: NodeName, { unit }: UnitFacts): boolean => {
-  const instance = instanceOfUnit(cluster, node, unit);
-  return (
-    instance !== undefined &&
-    hopsByAwaitedInstance(cluster).has(instance) &&
-    waitStates(cluster).get(instance)?.delay.isHarmful === true
-  );
 };
 
 /** A process whose title matches a pattern. `capture` is the pattern's first group. */
@@ -195,11 +180,10 @@ export const titlesCollector = defineCollector({
   maxWaitMs: 5000,
   keepsState: true,
   newState: (): State => ({ matchedSince: new Map(), readings: [], invocations: '', dueMs: 0 }),
-  read: async ({ shell, clock, cluster, node, topology, snapshot, plans }, state) => {
+  read: async ({ shell, clock, cluster, focus, node, topology, snapshot, plans }, state) => {
     const watchedUnits = (snapshot?.units ?? []).filter(isUp).flatMap((unit) => {
       const rules = serviceByUnit(topology, unit.unit)?.titles;
-      const delaysRequests =
-        cluster !== undefined && causesHarmfulDelay(assessmentOf(cluster), node.name, unit);
+      const delaysRequests = focus?.delaysRequests(unit) === true;
       return rules ? { unit, rules, delaysRequests } : [];
     });
     // An empty result means that nothing is to be watched, which is known only with a snapshot and services.

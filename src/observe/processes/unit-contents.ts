@@ -2,9 +2,10 @@
  * Collects the programs and listening sockets of the running units, before an action interrupts one of them or relies
  * on it as a peer. No rights are needed.
  */
-import { isLoopback } from '../../diagnose/health/diagnostics.ts';
+
 import { isFailedReading } from '../../model/collector-results.ts';
 import type { UnitFacts } from '../../model/observation.ts';
+import { isLoopback } from '../../model/partners.ts';
 import { interruptedUnits } from '../../model/planned-change.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import type { UnitContents } from '../../model/unit-contents.ts';

@@ -5,12 +5,7 @@
 import { promisify } from 'node:util';
 import { gunzip } from 'node:zlib';
 import { Agent, request } from 'undici';
-import {
-  type FleetQueryResults,
-  hostIn,
-  type QueryName,
-  type Sample,
-} from '../../diagnose/fleet/fleet-types.ts';
+import { type FleetQueryResults, hostIn, type QueryName, type Sample } from '../../model/fleet.ts';
 import { isJsonObject, parseJson } from '../../model/json.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { failureOf } from '../checks/failure.ts';

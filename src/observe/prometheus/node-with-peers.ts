@@ -1,6 +1,6 @@
 /** Uses Prometheus to find the services of a node, and the other nodes that must be watched together with it. */
 
-import { hostIn, probedService, type Sample } from '../../diagnose/fleet/fleet-types.ts';
+import { hostIn, probedService, type Sample } from '../../model/fleet.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { sentenceList } from '../../model/text/phrases.ts';
 import { hasUnit } from '../../model/topology/service-units.ts';

@@ -3,7 +3,7 @@
  * The series come from node_exporter with its systemd collector, and from blackbox_exporter. Pure.
  */
 import { stringify } from 'yaml';
-import type { QueryName } from '../../diagnose/fleet/fleet-types.ts';
+import type { QueryName } from '../../model/fleet.ts';
 import { unitNames } from '../../model/topology/service-units.ts';
 import type { Service, Topology, UnitName } from '../../model/topology.ts';
 

@@ -13,8 +13,6 @@ import { ABANDONED_COMMAND, queueContentOf } from './unused-ports.ts';
 
 export const QUEUES_COMMAND = ['ss', '-H', '-n', '-l', '-t', '-x', '-e'];
 
-/** A busy server has a queue for brief moments. A queue counts as persistent if it is never empty for this long, ms. */
-const PERSISTENT_MS = { console: 6000, once: 3000 };
 const RESAMPLE_MS = 1000;
 const MAX_QUEUES = 16;
 
@@ -60,30 +58,21 @@ export const queuesCollector = defineCollector({
   blindSpot: { subject: 'accept queues', hides: 'faults' },
   everyMs: 5000,
   // A request that hangs is not logged, so where real requests arrive, a queue is the first sign of a stall.
-  maySlowDown: (nonEmptySince, cluster) => {
-    if (nonEmptySince.size > 0) return false;
+  maySlowDown: (_, { analysis, cluster }) => {
+    if (analysis.queues.size > 0) return false;
     const traffic = [...(cluster?.facts.traffic.values() ?? [])].flat();
     return !traffic.some(({ perSecond }) => perSecond > 0);
   },
   limits: { isShared: true },
-  keepsState: true,
-  /** By socket: since when its queue has never been seen empty. */
-  newState: () => new Map<string, number>(),
-  read: async (run, nonEmptySince) => {
-    const { shell, snapshot, clock, isOnce } = run;
+  read: async (run) => {
+    const { shell, snapshot, clock, analyse } = run;
     const units = snapshot?.units.map(({ unit }) => unit) ?? [];
-    const minDurationMs = isOnce ? PERSISTENT_MS.once : PERSISTENT_MS.console;
     while (units.length > 0 && !shell.signal.aborted) {
       const lines = await shell.lines(QUEUES_COMMAND);
-      const nowMs = clock.now();
-      const queues = (await withoutProbes(parseQueues(lines ?? [], units), run)).map((queue) => ({
-        ...queue,
-        sinceMs: Math.min(nowMs, nonEmptySince.get(queue.socket) ?? nowMs),
-      }));
-      nonEmptySince.clear();
-      for (const { socket, sinceMs } of queues) nonEmptySince.set(socket, sinceMs);
-      const persistentQueues = queues.filter(({ sinceMs }) => nowMs - sinceMs >= minDurationMs);
-      if (persistentQueues.length > 0 || queues.length === 0) return persistentQueues;
+      const atMs = clock.now();
+      const queues = await withoutProbes(parseQueues(lines ?? [], units), run);
+      const result = analyse({ kind: 'queues', atMs, queues }).queues;
+      if (result !== undefined) return result;
       await pause(RESAMPLE_MS, shell.signal);
     }
     return undefined;

@@ -5,7 +5,6 @@
  */
 
 import { isIP } from 'node:net';
-import { peerPortOf } from '../../diagnose/health/quorum.ts';
 import type { Plan } from '../../model/action.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import type { ConnectResult } from '../../model/diagnostics.ts';
@@ -14,6 +13,7 @@ import { membersOf, nodeByName } from '../../model/lookup.ts';
 import { interruptedUnits } from '../../model/planned-change.ts';
 import type { Endpoint } from '../../model/process-stats.ts';
 import { serviceByName } from '../../model/topology/graph.ts';
+import { peerPortOf } from '../../model/topology/replication.ts';
 import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
 import { isUp } from '../../model/unit-state.ts';
 

@@ -3,19 +3,13 @@
  * sudo commands. The sources are file times, package logs and the journal. No rights are needed.
  */
 
-import { awaitsCorrection } from '../../diagnose/clues/failed-attempts.ts';
-import { mentionsAnyUnit } from '../../diagnose/clues/related-changes.ts';
-import { stoppedSinceMs } from '../../diagnose/steps/manual-stop.ts';
 import { pause } from '../../lib/pause.ts';
 import type { JournalRecord } from '../../logs/journal-record.ts';
 import { parseSudoCalls } from '../../logs/sudo-commands.ts';
-import type { Plan } from '../../model/action.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import { mentionsAnyUnit } from '../../model/change-subjects.ts';
 import type { Change, Changes } from '../../model/node-changes.ts';
-import { startedUnits } from '../../model/planned-change.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { remoteSequence } from '../../model/text/shell-quote.ts';
-import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { defineCollector } from '../collect/collector.ts';
 import { type Lines, linesOf, marker } from '../collect/parts.ts';
@@ -308,20 +302,14 @@ const readJournalChanges = async (shell: NodeShell) => {
   return hasSshFailed ? undefined : { manager, sudo, jobs };
 };
 
-/** Whether the plan reopens a service that went down after the changes of its node were last read. */
-const undoesUnreadStop = (cluster: Cluster, { target: { node }, changes }: Plan): boolean =>
-  instancesWithUnits(cluster, node, startedUnits(changes)).some(
-    (instance) => (stoppedSinceMs(cluster, instance) ?? 0) > (cluster.facts.changes.get(node)?.atMs ?? 0),
-  );
-
 export const changesCollector = defineCollector({
   name: 'changes',
   blindSpot: { subject: 'changes', hides: 'changes' },
   // The node keeps this history itself, so it is read only when somebody needs it.
   dueAt: ['fault', 'boot', 'reload', 'events', 'plan', 'send'],
-  isNeededBy: (plan, cluster) => cluster !== undefined && undoesUnreadStop(cluster, plan),
+  isNeededBy: (plan, _, focus) => focus?.undoesUnreadStop(plan) === true,
   maxWaitMs: 10_000,
-  repeatsWhile: (cluster, { name }) => awaitsCorrection(cluster, name),
+  repeatsWhile: (_cluster, _node, focus) => focus.awaitsCorrection(),
   priority: 0,
   newState: () => ({
     aheadMs: 0,

@@ -3,7 +3,6 @@
  * command needs the output of the one before. No command needs rights, and no file content leaves the node.
  */
 
-import { isDatabase } from '../../diagnose/health/quorum.ts';
 import type { Clock } from '../../lib/clock.ts';
 import type { Plan } from '../../model/action.ts';
 import type { Cluster } from '../../model/cluster.ts';
@@ -12,6 +11,7 @@ import type { Manifest, ManifestPart, UnitManifest } from '../../model/manifest.
 import { changesOfKind, startedUnits } from '../../model/planned-change.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { withKillTimeout } from '../../model/text/shell-quote.ts';
+import { isDatabase } from '../../model/topology/replication.ts';
 import { isUserUnit } from '../../model/topology/service-units.ts';
 import { serviceAt } from '../../model/topology/shared-unit-names.ts';
 import type { UnitName } from '../../model/topology.ts';

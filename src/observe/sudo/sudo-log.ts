@@ -3,7 +3,6 @@
  * limits.
  */
 
-import { startLimits } from '../../diagnose/steps/start-warnings.ts';
 import { localTimeAt } from '../../facts/node-clock.ts';
 import type { JournalRecord } from '../../logs/journal-record.ts';
 import {
@@ -13,6 +12,7 @@ import {
   sudoWriterIds,
   withoutForgedSudo,
 } from '../../logs/sudo-commands.ts';
+import { startLimits } from '../../model/actions/start-limits.ts';
 import type { ClockReading } from '../../model/cluster.ts';
 import { withKillTimeout } from '../../model/text/shell-quote.ts';
 import type { UnitName } from '../../model/topology.ts';

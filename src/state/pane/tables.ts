@@ -3,8 +3,8 @@
  * logged errors by pattern, and the backend servers of a load balancer. Pure.
  */
 
+import { groupOf } from '../../analyse/error-tally.ts';
 import { failedShareOf, instanceTraffic } from '../../diagnose/signals/requests.ts';
-import { groupOf } from '../../logs/error-tally.ts';
 import { templateOf } from '../../logs/new-lines.ts';
 import { serversOf } from '../../model/checks/kinds.ts';
 import type { BackendServer } from '../../model/checks/response-schema.ts';

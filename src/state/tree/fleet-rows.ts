@@ -1,8 +1,8 @@
 /** Lists the nodes of a large cluster that are not healthy, each with what is wrong there. Pure. */
 
-import { FAULT_KINDS, type Fleet, NODE_FAULT_KINDS } from '../../diagnose/fleet/fleet-types.ts';
 import { worst } from '../../diagnose/health/rollup.ts';
 import type { Verdict } from '../../model/cluster.ts';
+import { FAULT_KINDS, type Fleet, NODE_FAULT_KINDS } from '../../model/fleet.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { Topology } from '../../model/topology.ts';
 import { filterOf } from './filter.ts';

@@ -3,7 +3,6 @@
 import { oneShotRuns } from '../../act/plan/one-shots.ts';
 import { unknownCommandRuns } from '../../act/plan/start-hazards.ts';
 import { runGuard } from '../../act/plan/steps.ts';
-import { replicatesAsynchronously } from '../../diagnose/health/quorum.ts';
 import { joinWithCommas } from '../../diagnose/reasons/row.ts';
 import { resultText } from '../../diagnose/reasons/unit-end.ts';
 import type { Plan } from '../../model/action.ts';
@@ -15,6 +14,7 @@ import type { UnitChange } from '../../model/planned-change.ts';
 import { formatAge } from '../../model/text/durations.ts';
 import { sentenceList } from '../../model/text/phrases.ts';
 import { isSystemOrJob, serviceByName } from '../../model/topology/graph.ts';
+import { replicatesAsynchronously } from '../../model/topology/replication.ts';
 import { elapsedOnNode, isActivating, isFailing, isUp, skippedBy, unitIn } from '../../model/unit-state.ts';
 import { type Detail, type Entry, labelledEntries, optionalEntry } from './entry.ts';
 

@@ -1,6 +1,5 @@
 /** Shows the health checks of an instance: their last responses, failures, latencies and certificates. */
 
-import { DEFAULT_SLOW_MS } from '../../diagnose/health/check-verdict.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
 import { hasFault } from '../../facts/health-response.ts';
 import type { Tone } from '../../hooks/screen/theme.ts';
@@ -19,7 +18,7 @@ import type { CheckFacts, CheckState } from '../../model/cluster.ts';
 import type { Certificate, Phases, ProbeResult } from '../../model/observation.ts';
 import { formatAge, formatClock, formatDate, formatLatency, formatSpan } from '../../model/text/durations.ts';
 import { plural } from '../../model/text/phrases.ts';
-import { scheduleOf } from '../../model/topology/check-schedule.ts';
+import { DEFAULT_SLOW_MS, scheduleOf } from '../../model/topology/check-schedule.ts';
 import { type AppState, displayedData } from '../../state/state.ts';
 import { Row, Stack } from '../parts/boxes.tsx';
 import { Field, Section, useIsPreview } from '../parts/page.tsx';

@@ -3,12 +3,12 @@
  * group of nodes, and then the unhealthy nodes.
  */
 
-import type { FleetService, Fleet as FleetState, Tally } from '../../diagnose/fleet/fleet-types.ts';
 import { worst } from '../../diagnose/health/rollup.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import type { Verdict } from '../../model/cluster.ts';
+import type { FleetService, Fleet as FleetState, Tally } from '../../model/fleet.ts';
 import { fleetRowsOf } from '../../state/rows.ts';
 import { displayedData } from '../../state/state.ts';
 import { nodeRowId } from '../../state/subjects.ts';

@@ -5,6 +5,7 @@
 
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
+import { agedLinesOf } from '../../../src/analyse/log-samples.ts';
 import { nextSteps } from '../../../src/diagnose/next-steps.ts';
 import { parseRecords } from '../../../src/logs/journal-record.ts';
 import {
@@ -15,7 +16,7 @@ import {
   withFileLines,
 } from '../../../src/logs/new-lines.ts';
 import type { Observation, UnitFacts } from '../../../src/model/observation.ts';
-import { agedLinesOf } from '../../../src/observe/journal/log-samples.ts';
+import { journalExcerptOf } from '../../../src/observe/journal/log-samples.ts';
 import { READ_LOG, restartStep } from '../../helpers/screen-text.ts';
 import {
   afterPolls,
@@ -37,7 +38,10 @@ const journalFixture = (
   const text = readFileSync(new URL(`../../fixtures/journals/${name}.jsonl`, import.meta.url), 'utf8');
   const newest = JSON.parse(text.slice(0, text.indexOf('\n')));
   const now = { bootId: newest._BOOT_ID, monotonicMs: newest.__MONOTONIC_TIMESTAMP / 1000 };
-  return agedLinesOf(parseRecords(edit(text)), { unit: 'iam.service', id }, now);
+  return agedLinesOf(
+    journalExcerptOf(parseRecords(edit(text)), { unit: 'iam.service', id }, now),
+    now.monotonicMs,
+  );
 };
 
 /** An observation with a log sample of iam. `onset` says when the fault began, and is absent on a healthy node. */

@@ -5,10 +5,10 @@
 
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
+import { countLines } from '../../../src/analyse/error-tally.ts';
 import { LOG_LINES_KEPT } from '../../../src/facts/pushed-events.ts';
 import { errorLine, recordToShow } from '../../../src/logs/deciding-line.ts';
 import { mayExplain } from '../../../src/logs/error-line.ts';
-import { countLines } from '../../../src/logs/error-tally.ts';
 import { messageOf } from '../../../src/logs/message.ts';
 import { filterRecords, recordsOf, withShortTraces } from '../../../src/logs/records.ts';
 import type { LogLine, UnitFacts } from '../../../src/model/observation.ts';

@@ -2,7 +2,7 @@
 
 import { expect, it } from 'vitest';
 import { evaluateFleet } from '../../../src/diagnose/fleet/evaluate-fleet.ts';
-import type { FleetQueryResults } from '../../../src/diagnose/fleet/fleet-types.ts';
+import type { FleetQueryResults } from '../../../src/model/fleet.ts';
 import { Fleet } from '../../../src/views/fleet/fleet-view.tsx';
 import { drawnHeadings, expectNoLostColumn } from '../../helpers/columns.ts';
 import { textOf } from '../../helpers/mount.tsx';

@@ -12,9 +12,10 @@ import {
 import { tmpdir, userInfo } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { newNodeAnalysis } from '../../../../src/analyse/analyse.ts';
+import { repeatingErrors } from '../../../../src/analyse/error-tally.ts';
 import { builtinTopology } from '../../../../src/config/topology/builtin.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
-import { type ErrorTally, repeatingErrors } from '../../../../src/logs/error-tally.ts';
 import { remoteCommand } from '../../../../src/model/text/shell-quote.ts';
 import type { BlindSpotReason } from '../../../../src/observe/collect/blind-spots.ts';
 import { shellOn } from '../../../../src/observe/collect/shell.ts';
@@ -161,13 +162,13 @@ test('names a file that a search could not read', async () => {
 
 /** Runs the log file collector once, and returns the repeating errors. */
 const collectErrors = async ({ shell }: ReturnType<typeof fakeNode>) => {
-  const fileTallies = new Map<string, ErrorTally>();
+  const analysis = newNodeAnalysis();
   const snapshot = { atMs: Date.now(), monotonicMs: 3_600_000, units: [] };
   await collectorOn(
     logFilesCollector,
     {},
-  )({ shell, snapshot, fileTallies, units: ['iam.service'], topology: builtinTopology() });
-  return [...fileTallies.values()].flatMap((tally) => repeatingErrors(tally, Date.now()));
+  )({ shell, snapshot, analysis, units: ['iam.service'], topology: builtinTopology() });
+  return [...analysis.logs.files.values()].flatMap((tally) => repeatingErrors(tally, Date.now()));
 };
 /** Returns one log line per second, from `fromS` to `toS` seconds ago. */
 const linesEverySecond = (fromS: number, toS: number, text: string): string =>
@@ -198,7 +199,9 @@ test.each([
     const state = logFilesCollector.newState?.() as never;
     const { shell } = fakeNode({ '/var/log/iam.log': logLine(agoS, text) });
     await collectorOn({ ...logFilesCollector, newState: () => state }, {})({ shell, units: ['iam.service'] });
-    expect(logFilesCollector.maySlowDown?.(state, undefined)).toBe(maySlowDown);
+    expect(logFilesCollector.maySlowDown?.(state, { cluster: undefined, analysis: newNodeAnalysis() })).toBe(
+      maySlowDown,
+    );
   },
 );
 

@@ -5,7 +5,7 @@
 
 import { appendFileSync, statSync, truncateSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { addRequests, newRequestHistory, trafficOf } from '../../../../src/logs/request-history.ts';
+import { addRequests, newRequestHistory, trafficOf } from '../../../../src/analyse/request-history.ts';
 import { type LogFile, RANGE_BYTES, rangesToRead } from '../../../../src/observe/files/follow.ts';
 import { configuredFormats } from '../../../../src/observe/files/log-formats.ts';
 import { parseRanges } from '../../../../src/observe/files/read-ranges.ts';

@@ -8,12 +8,10 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import {
-  limitsBetween,
-  parseCgroupFiles,
-  parseProcessGroups,
-} from '../../../../src/observe/processes/limits.ts';
-import { measureFlows, parseConnections } from '../../../../src/observe/sockets/connections.ts';
+import { measureFlows } from '../../../../src/analyse/flows.ts';
+import { limitsBetween } from '../../../../src/analyse/limits.ts';
+import { parseCgroupFiles, parseProcessGroups } from '../../../../src/observe/processes/limits.ts';
+import { parseConnections } from '../../../../src/observe/sockets/connections.ts';
 import { WAIT_PARTS } from '../../../../src/observe/sockets/waits.ts';
 import { missingToolReason } from '../../../helpers/tool.ts';
 
@@ -45,10 +43,8 @@ const openConnection = async () => {
   /**
    * Returns a timer of the client socket: the ms since its last send (lastsnd), receive (lastrcv) or ACK (lastack).
    */
-  const timer = (name: string): number =>
-    connections()
-      .find(({ isIncoming }) => !isIncoming)
-      ?.info(name) ?? 0;
+  const timer = (name: 'lastsnd' | 'lastrcv' | 'lastack'): number =>
+    connections().find(({ isIncoming }) => !isIncoming)?.info[name] ?? 0;
   const flowKinds = () =>
     measureFlows(connections())
       .map(({ kind }) => kind)

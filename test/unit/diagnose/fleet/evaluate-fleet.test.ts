@@ -7,13 +7,8 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { builtinTopology } from '../../../../src/config/topology/builtin.ts';
 import { evaluateFleet } from '../../../../src/diagnose/fleet/evaluate-fleet.ts';
-import {
-  type Fleet,
-  type FleetQueryResults,
-  hostIn,
-  type Sample,
-} from '../../../../src/diagnose/fleet/fleet-types.ts';
 import { withFleet } from '../../../../src/diagnose/fleet/headline.ts';
+import { type Fleet, type FleetQueryResults, hostIn, type Sample } from '../../../../src/model/fleet.ts';
 import { fleetRows } from '../../../../src/state/tree/fleet-rows.ts';
 import { topologyFromYaml } from '../shop.ts';
 import { evaluateWorld, worldWithNodes } from '../world.ts';

@@ -5,9 +5,9 @@
 
 import { describe, expect, test } from 'vitest';
 import { NO_ALERTS, nextAlert } from '../../../../src/commands/console/alerts.ts';
-import { MAX_FAILED_UNITS } from '../../../../src/diagnose/health/failed-steps.ts';
 import { EMPTY_DISCOVERY } from '../../../../src/discovery/to-topology.ts';
 import { emptyFacts } from '../../../../src/facts/fold-facts.ts';
+import { MAX_FAILED_UNITS } from '../../../../src/model/collector-results.ts';
 import type { SshFailureKind } from '../../../../src/model/observation.ts';
 import { blindSpotListOf } from '../../../../src/state/derived.ts';
 import { initialState } from '../../../../src/state/store.ts';

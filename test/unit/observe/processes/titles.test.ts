@@ -4,6 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import { newNodeAnalysis } from '../../../../src/analyse/analyse.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import { titlesCollector } from '../../../../src/observe/processes/titles.ts';
 import { collectorOn } from '../../../helpers/collector.ts';
@@ -61,7 +62,10 @@ test('derives the roles of a healthy primary and standby, and reads process titl
 test('the polling interval for process titles may grow only on a node without software whose titles are monitored, such as PostgreSQL', () => {
   const state = titlesCollector.newState?.();
   const maySlowDown = (readings: unknown[]) =>
-    titlesCollector.maySlowDown?.({ ...state, readings } as never, undefined);
+    titlesCollector.maySlowDown?.({ ...state, readings } as never, {
+      cluster: undefined,
+      analysis: newNodeAnalysis(),
+    });
   expect([[], [{ unit: 'postgresql@17-main.service' }]].map(maySlowDown)).toEqual([true, false]);
 });
 

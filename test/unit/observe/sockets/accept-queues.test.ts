@@ -1,6 +1,7 @@
 /** Tests the reading of accept queues, with the output of `ss` from Debian 12. */
 
 import { expect, it } from 'vitest';
+import { newNodeAnalysis } from '../../../../src/analyse/analyse.ts';
 import { parseQueues, queuesCollector } from '../../../../src/observe/sockets/accept-queues.ts';
 
 it('finds the non-empty accept queues of watched units on ports and on Unix sockets', () => {
@@ -19,8 +20,11 @@ it('finds the non-empty accept queues of watched units on ports and on Unix sock
 
 it('the polling interval for accept queues may grow while the cluster is idle, but not while any node serves requests', () => {
   const maySlowDownAt = (perSecond: number) =>
-    queuesCollector.maySlowDown?.(new Map(), {
-      facts: { traffic: new Map([['node02', [{ perSecond }]]]) },
-    } as never);
+    queuesCollector.maySlowDown?.(undefined, {
+      analysis: newNodeAnalysis(),
+      cluster: {
+        facts: { traffic: new Map([['node02', [{ perSecond }]]]) },
+      } as never,
+    });
   expect([0, 0.2].map(maySlowDownAt)).toEqual([true, false]);
 });

@@ -5,19 +5,12 @@
 
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import type { Suspicion } from '../../../../src/diagnose/signals/waits.ts';
-import {
-  limitsBetween,
-  parseCgroupFiles,
-  parseProcessGroups,
-} from '../../../../src/observe/processes/limits.ts';
-import {
-  type Measurement,
-  measureFlows,
-  measureLookups,
-  parseConnections,
-} from '../../../../src/observe/sockets/connections.ts';
-import { addReading, newFlowHistory } from '../../../../src/observe/sockets/flow-history.ts';
+import { addReading, newFlowHistory } from '../../../../src/analyse/flow-history.ts';
+import { type FlowReading, measureFlows, measureLookups } from '../../../../src/analyse/flows.ts';
+import { limitsBetween } from '../../../../src/analyse/limits.ts';
+import type { Suspicion } from '../../../../src/model/focus.ts';
+import { parseCgroupFiles, parseProcessGroups } from '../../../../src/observe/processes/limits.ts';
+import { parseConnections, parseLookups } from '../../../../src/observe/sockets/connections.ts';
 
 const measure = (lines: readonly string[]) =>
   measureFlows(parseConnections(lines, new Set([80]), (host) => !host.startsWith('10.')));
@@ -67,7 +60,9 @@ it('omits the addresses of external clients when it reports a slow network path'
 
 it('an open socket to a DNS server shows that its unit is waiting for that server', () => {
   expect(
-    measureLookups(['0 0 10.0.0.1:41234 10.0.0.53:53 uid:33 cgroup:/system.slice/app.service <->']),
+    measureLookups(
+      parseLookups(['0 0 10.0.0.1:41234 10.0.0.53:53 uid:33 cgroup:/system.slice/app.service <->']),
+    ),
   ).toMatchObject([{ kind: 'wait', unit: 'app.service', host: '10.0.0.53', port: 53 }]);
 });
 
@@ -83,7 +78,7 @@ describe('a wait for a network peer', () => {
       let episodes = 0;
       for (const endMs = nowMs + seconds * 1000; nowMs < endMs; nowMs += 5000) {
         const samples = Array.from({ length: count }, (_, index) => ({ id: `${nowMs} ${index}`, ms: 4000 }));
-        const wait: Measurement = {
+        const wait: FlowReading = {
           kind: 'wait',
           unit: 'app.service',
           host: '10.0.0.2',

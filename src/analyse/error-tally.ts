@@ -4,15 +4,15 @@
  * its numbers and ids. No I/O.
  */
 
+import { ACCESS_STATUS, levelOf, reportsFailure } from '../logs/error-line.ts';
+import { redactLogLine } from '../logs/file-lines.ts';
+import { WARNING } from '../logs/log-types.ts';
+import { messageOf } from '../logs/message.ts';
+import { templateOf } from '../logs/new-lines.ts';
+import { recordsOf } from '../logs/records.ts';
 import type { ErrorPattern, RepeatingError } from '../model/log.ts';
 import type { LogLine } from '../model/observation.ts';
 import { addEvents, type Bin, type Coverage, countOf, SILENCE, unusualEpisode } from './episodes.ts';
-import { ACCESS_STATUS, levelOf, reportsFailure } from './error-line.ts';
-import { redactLogLine } from './file-lines.ts';
-import { WARNING } from './log-types.ts';
-import { messageOf } from './message.ts';
-import { templateOf } from './new-lines.ts';
-import { recordsOf } from './records.ts';
 
 /** The line that represents a group, its whole template, and when a line with that template was last logged. */
 type Quote = { readonly line: LogLine; readonly template: string; readonly lastMs: number };

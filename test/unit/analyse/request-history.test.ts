@@ -4,7 +4,12 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import { addRequests, INTERVAL_MS, newRequestHistory, trafficOf } from '../../../src/logs/request-history.ts';
+import {
+  addRequests,
+  INTERVAL_MS,
+  newRequestHistory,
+  trafficOf,
+} from '../../../src/analyse/request-history.ts';
 
 /** A number of intervals, and the requests in each, counted by "PATH OUTCOME" or "PATH OUTCOME DURATION_MS". */
 type Phase = readonly [intervals: number, counts: Readonly<Record<string, number>>];

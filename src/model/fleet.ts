@@ -3,9 +3,9 @@
  * node_exporter and probes from a blackbox exporter. Healthy nodes are only counted per group, such as a rack. Faulty
  * nodes are named, unless there are so many that they are counted, too.
  */
-import type { Verdict } from '../../model/cluster.ts';
-import type { NodeName } from '../../model/inventory.ts';
-import type { Service, ServiceName, Topology } from '../../model/topology.ts';
+import type { Verdict } from './cluster.ts';
+import type { NodeName } from './inventory.ts';
+import type { Service, ServiceName, Topology } from './topology.ts';
 
 /** One series in the answer to a query: its labels and its present value. */
 export type Sample = { readonly labels: Readonly<Record<string, string>>; readonly value: number };

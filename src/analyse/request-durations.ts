@@ -1,7 +1,7 @@
 /** Compares the duration of requests with the usual one of their path. A history is changed in place. No I/O. */
 
+import type { RequestCount } from '../model/measurement-schema.ts';
 import type { UnitTraffic } from '../model/traffic.ts';
-import type { RequestCount } from './access/outcome.ts';
 
 /** A request is slow if it takes `factor` times as long as usual, and at least `leastMs`. */
 const SLOW = { factor: 4, leastMs: 750 };

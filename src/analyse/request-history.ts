@@ -7,9 +7,9 @@
  * `classifyRun` decides which are outages, and `failuresOf` which are reported.
  */
 
+import { isServerError } from '../logs/access/outcome.ts';
+import type { RequestCount } from '../model/measurement-schema.ts';
 import type { PathTraffic, RequestFailure, UnitTraffic } from '../model/traffic.ts';
-import type { RequestCount } from './access/outcome.ts';
-import { isServerError } from './access/outcome.ts';
 import type { UsualDurations } from './request-durations.ts';
 import { durationsOf, p95Of, usualMsOf, withRelativeSlowness } from './request-durations.ts';
 

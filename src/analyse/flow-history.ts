@@ -4,9 +4,9 @@
  * changed in place, and has no I/O and no clock.
  */
 
-import type { Suspicion } from '../../diagnose/signals/waits.ts';
-import { pick } from '../../model/collections.ts';
-import type { Measurement } from './connections.ts';
+import { pick } from '../model/collections.ts';
+import type { Suspicion } from '../model/focus.ts';
+import type { FlowReading } from './flows.ts';
 
 /** The usual levels are learned during this much time without a sign of slowness, ms. */
 const LEARNING_MS = 30_000;
@@ -27,7 +27,7 @@ const MAX_IDS = 200;
 type Level = { readonly count: number; readonly ms: number; readonly ids: ReadonlySet<string> };
 
 /** Consecutive readings in which a flow was above its usual level. Times are by our clock, ms. */
-export type Episode = Omit<Measurement, 'samples'> &
+export type Episode = Omit<FlowReading, 'samples'> &
   Level & { readonly sinceMs: number; readonly lastMs: number; readonly readings: number };
 
 export type FlowHistory = {
@@ -44,18 +44,18 @@ export const newFlowHistory = (): FlowHistory => ({
   hasBaseline: false,
 });
 
-const keyOf = ({ kind, unit, host, port }: Measurement): string => `${kind} ${unit} ${host} ${port}`;
+const keyOf = ({ kind, unit, host, port }: FlowReading): string => `${kind} ${unit} ${host} ${port}`;
 
-const longestMs = (samples: Measurement['samples']): number =>
+const longestMs = (samples: FlowReading['samples']): number =>
   samples.reduce((maxMs, { ms }) => Math.max(maxMs, ms), 0);
 
-const raiseLevel = (level: Level | undefined, samples: Measurement['samples']): Level => ({
+const raiseLevel = (level: Level | undefined, samples: FlowReading['samples']): Level => ({
   count: Math.max(level?.count ?? 0, samples.length),
   ms: Math.max(level?.ms ?? 0, longestMs(samples)),
   ids: new Set([...(level?.ids ?? []), ...samples.map(({ id }) => id)].slice(-MAX_IDS)),
 });
 
-const exceeds = ({ kind, samples }: Measurement, usual: Level): boolean => {
+const exceeds = ({ kind, samples }: FlowReading, usual: Level): boolean => {
   if (kind === 'incoming' || kind === 'outgoing') return samples.length > UNUSUAL_FACTOR * usual.count;
   const isLonger = longestMs(samples) > UNUSUAL_FACTOR * usual.ms;
   return isLonger || (kind !== 'slow-path' && samples.length > usual.count);
@@ -65,7 +65,7 @@ const exceeds = ({ kind, samples }: Measurement, usual: Level): boolean => {
  * Whether the measurement is within its usual level. Also updates that level, because a request that was already open
  * when the level was learned only grows older.
  */
-const isUsual = ({ usual }: FlowHistory, measurement: Measurement, nowMs: number): boolean => {
+const isUsual = ({ usual }: FlowHistory, measurement: FlowReading, nowMs: number): boolean => {
   const level = usual.get(keyOf(measurement));
   if (level === undefined) return false;
   const knownSamples = measurement.samples.filter(({ id }) => level.ids.has(id));
@@ -77,7 +77,7 @@ const isUsual = ({ usual }: FlowHistory, measurement: Measurement, nowMs: number
 
 const extendEpisode = (
   previous: Episode | undefined,
-  { samples, ...flow }: Measurement,
+  { samples, ...flow }: FlowReading,
   nowMs: number,
 ): Episode => ({
   ...flow,
@@ -105,7 +105,7 @@ const continueLearning = (history: FlowHistory, isSuspect: boolean, nowMs: numbe
 /** Adds one reading, and returns the present episodes. `suspicion` is what the diagnosis knows about the node. */
 export const addReading = (
   history: FlowHistory,
-  measurements: readonly Measurement[],
+  measurements: readonly FlowReading[],
   suspicion: Suspicion,
   nowMs: number,
 ): readonly Episode[] => {

@@ -3,8 +3,8 @@
  * seconds.
  */
 import { expect, test } from 'vitest';
-import type { Span } from '../../../src/logs/episodes.ts';
-import { countLines, type ErrorTally, repeatingErrors } from '../../../src/logs/error-tally.ts';
+import type { Span } from '../../../src/analyse/episodes.ts';
+import { countLines, type ErrorTally, repeatingErrors } from '../../../src/analyse/error-tally.ts';
 
 const MINUTE = 60;
 const HOUR = 3600;

@@ -1,0 +1,94 @@
+/**
+ * Turns the measurements of one node into facts, by comparing them with the node's past. The results depend only on the
+ * sequence of measurements and their contexts, so a trace can replay them. There is no I/O and no clock. The histories
+ * are large and are never rendered, so they are changed in place.
+ */
+
+import type { AnalysedFact } from '../model/collector-results.ts';
+import type { Measurement } from '../model/measurement-schema.ts';
+import type { NodeResults } from '../model/observation.ts';
+import type { UnitName } from '../model/topology.ts';
+import type { AnalysisContext } from './context.ts';
+import { analyseLimits, type LimitHistory } from './limits.ts';
+import {
+  addFileLines,
+  addJournalLines,
+  analyseLogErrors,
+  type LogHistory,
+  newLogHistory,
+  replaceJournal,
+} from './log-errors.ts';
+import { analyseExcerpts } from './log-samples.ts';
+import { analyseQueues, type QueueHistory } from './queues.ts';
+import type { RequestHistory } from './request-history.ts';
+import { analyseRequests } from './requests.ts';
+import { analyseWaits, newWaitHistory, type WaitHistory } from './waits.ts';
+
+/** A result is absent until there are enough measurements for it. */
+export type AnalysisResults = Partial<Pick<NodeResults, AnalysedFact>>;
+
+export type NodeAnalysis = {
+  readonly requests: Map<UnitName, RequestHistory>;
+  logs: LogHistory;
+  readonly queues: QueueHistory;
+  readonly waits: WaitHistory;
+  readonly limits: LimitHistory;
+  results: AnalysisResults;
+};
+
+export const newNodeAnalysis = (): NodeAnalysis => ({
+  requests: new Map(),
+  logs: newLogHistory(),
+  queues: new Map(),
+  waits: newWaitHistory(),
+  limits: { hits: new Map() },
+  results: {},
+});
+
+/** Adds the measurement to its history, and returns the result that it replaces, if any. */
+const addToHistory = (
+  analysis: NodeAnalysis,
+  measurement: Measurement,
+  context: AnalysisContext,
+): AnalysisResults => {
+  switch (measurement.kind) {
+    case 'requests':
+      return { traffic: analyseRequests(analysis.requests, measurement) };
+    case 'no-access-logs':
+      return { traffic: [] };
+    case 'file-lines':
+      addFileLines(analysis.logs, measurement);
+      return {};
+    case 'journal-start':
+      analysis.logs = newLogHistory(analysis.logs.files);
+      return {};
+    case 'journal-history':
+      replaceJournal(analysis.logs, measurement);
+      return {};
+    case 'journal-lines':
+      addJournalLines(analysis.logs, measurement);
+      return {};
+    case 'logs-read':
+      return { logErrors: analyseLogErrors(analysis.logs, measurement, context) };
+    case 'log-excerpts':
+      return { logSamples: analyseExcerpts(measurement) };
+    case 'queues':
+      return { queues: analyseQueues(analysis.queues, measurement, context) };
+    case 'sockets':
+    case 'sockets-unread':
+    case 'host-names':
+      return { waits: analyseWaits(analysis.waits, measurement, context) };
+    case 'limits':
+      return { limits: analyseLimits(analysis.limits, measurement, context) };
+  }
+};
+
+/** Adds one measurement, and returns the latest results of all subjects. */
+export const addMeasurement = (
+  analysis: NodeAnalysis,
+  measurement: Measurement,
+  context: AnalysisContext,
+): AnalysisResults => {
+  analysis.results = { ...analysis.results, ...addToHistory(analysis, measurement, context) };
+  return analysis.results;
+};

@@ -1,0 +1,127 @@
+/** Counts the log lines of a node in one tally for each log, and lists the errors that repeat. */
+
+import { createEchoFilter } from '../logs/console-requests.ts';
+import type { ErrorPattern } from '../model/log.ts';
+import type { MeasurementOf } from '../model/measurement-schema.ts';
+import type { NodeResults } from '../model/observation.ts';
+import type { UnitName } from '../model/topology.ts';
+import { withWatchedAlias } from '../model/unit-state.ts';
+import type { AnalysisContext } from './context.ts';
+import { countLines, type ErrorTally, errorPatterns, mayRepeat, repeatingErrors } from './error-tally.ts';
+
+export type LogHistory = {
+  /** By the path of a log file. */
+  readonly files: Map<string, ErrorTally>;
+  /** By the main unit of a service. Feed lines up to `queriedUntilMs` are skipped, because a query has counted them. */
+  readonly journals: Map<UnitName, ErrorTally & { readonly queriedUntilMs: number }>;
+  /** Removes the lines that plasmatop's own checks cause. */
+  readonly withoutEchoes: ReturnType<typeof createEchoFilter>;
+  /** The patterns that were last reported, and when they were counted, ms. */
+  reported?: { readonly patterns: readonly ErrorPattern[]; readonly atMs: number };
+};
+
+/** Creates a history without journal lines. The functions below change it in place. */
+export const newLogHistory = (files: LogHistory['files'] = new Map()): LogHistory => ({
+  files,
+  journals: new Map(),
+  withoutEchoes: createEchoFilter(),
+});
+
+const newTally = (): ErrorTally => ({ errorGroups: new Map(), ordinaryGroups: new Map() });
+
+export const addFileLines = (
+  { files }: LogHistory,
+  { log, lines, coverage }: MeasurementOf<'file-lines'>,
+): void => {
+  const tally = files.get(log) ?? newTally();
+  const past = tally.past ? { ...tally.past, unread: [...tally.past.unread, ...coverage.unread] } : coverage;
+  files.set(log, { ...tally, past });
+  countLines(tally, createEchoFilter()(lines));
+};
+
+/** Replaces the tally of a service with a new one that counts these lines. */
+export const replaceJournal = (
+  history: LogHistory,
+  { log, lines, past }: MeasurementOf<'journal-history'>,
+): void => {
+  const tally = { ...newTally(), past, queriedUntilMs: lines.at(-1)?.atMs ?? 0 };
+  countLines(tally, history.withoutEchoes(lines));
+  history.journals.set(log, tally);
+};
+
+export const addJournalLines = (
+  { journals, withoutEchoes }: LogHistory,
+  { lines, logs }: MeasurementOf<'journal-lines'>,
+): void => {
+  for (const [unit, unitLines] of Map.groupBy(withoutEchoes(lines), (line) => line.unit)) {
+    const log = logs.get(unit);
+    if (log === undefined) continue;
+    const tally = journals.get(log) ?? { ...newTally(), queriedUntilMs: 0 };
+    journals.set(log, tally);
+    countLines(
+      tally,
+      unitLines.filter(({ atMs }) => atMs > tally.queriedUntilMs),
+    );
+  }
+};
+
+/** The services whose lines have begun to repeat, and whose older log must show whether that is new. */
+export const journalsWithoutPast = (
+  { journals }: LogHistory,
+  nodeNowMs: number,
+  withOrdinary: boolean,
+): readonly UnitName[] =>
+  [...journals].flatMap(([log, tally]) =>
+    tally.past === undefined && mayRepeat(tally, nodeNowMs, withOrdinary) ? log : [],
+  );
+
+const talliesOf = ({ journals, files }: LogHistory): readonly ErrorTally[] => [
+  ...journals.values(),
+  ...files.values(),
+];
+
+const MAX_ERRORS_PER_UNIT = 8;
+
+/** Every change of a count is evaluated and recorded, so the patterns are limited in number and in frequency. */
+const PATTERN_LIMITS = { latest: 6, frequent: 6, everyMs: 10_000 };
+
+/** The latest patterns of one log, and the most frequent of the others. */
+const notablePatterns = (patterns: readonly ErrorPattern[]): readonly ErrorPattern[] => [
+  ...patterns
+    .slice(0, -PATTERN_LIMITS.latest)
+    .toSorted((a, b) => b.count - a.count)
+    .slice(0, PATTERN_LIMITS.frequent),
+  ...patterns.slice(-PATTERN_LIMITS.latest),
+];
+
+/** Returns the notable error patterns of all logs, dated by our clock. A recent non-empty result is reused. */
+const currentPatterns = (
+  history: LogHistory,
+  { atMs, skewMs }: MeasurementOf<'logs-read'>,
+): readonly ErrorPattern[] => {
+  const { reported } = history;
+  if (reported?.patterns.length && Math.abs(atMs - reported.atMs) < PATTERN_LIMITS.everyMs)
+    return reported.patterns;
+  const patterns = talliesOf(history)
+    .flatMap((tally) => notablePatterns(errorPatterns(tally)))
+    .map((pattern) => ({ ...pattern, firstMs: pattern.firstMs - skewMs, lastMs: pattern.lastMs - skewMs }));
+  history.reported = { patterns, atMs };
+  return patterns;
+};
+
+/** Returns the errors that repeat at the time of the measurement, dated by our clock. */
+export const analyseLogErrors = (
+  history: LogHistory,
+  measurement: MeasurementOf<'logs-read'>,
+  { focus, snapshot }: AnalysisContext,
+): NodeResults['logErrors'] => {
+  const { atMs, skewMs } = measurement;
+  const withOrdinary = focus?.needsOrdinaryLogLines();
+  const errors = talliesOf(history)
+    .flatMap((tally) => repeatingErrors(tally, atMs + skewMs, withOrdinary).slice(-MAX_ERRORS_PER_UNIT))
+    .map((error) => withWatchedAlias(snapshot, { ...error, sinceMs: error.sinceMs - skewMs }));
+  const patterns = currentPatterns(history, measurement).map((pattern) =>
+    withWatchedAlias(snapshot, pattern),
+  );
+  return { errors, ...(patterns.length > 0 && { patterns }) };
+};

@@ -1,0 +1,94 @@
+/** Tells the collectors and the analysis of a node what the diagnosis needs to know next. Pure. */
+
+import type { Plan } from '../model/action.ts';
+import type { Cluster, ClusterHealth, InstanceState } from '../model/cluster.ts';
+import type { Diagnostics } from '../model/diagnostics.ts';
+import { hasSubject, instanceSubject } from '../model/finding.ts';
+import type { Focus } from '../model/focus.ts';
+import type { NodeName } from '../model/inventory.ts';
+import { assessmentOf, instanceAt, passesChecks } from '../model/lookup.ts';
+import type { NodeUnits, UnitFacts } from '../model/observation.ts';
+import { startedUnits } from '../model/planned-change.ts';
+import { instancesWithUnits } from '../model/topology/shared-unit-names.ts';
+import { isFailing, unitIn } from '../model/unit-state.ts';
+import { needsOrdinaryLogLines, nodesToDiagnose } from './clues/clues.ts';
+import { awaitsCorrection } from './clues/failed-attempts.ts';
+import {
+  diagnosedFaultOf,
+  needsDiagnostics,
+  unitDiagnosticsOf,
+  unreachablePartnersOf,
+} from './health/diagnostics.ts';
+import { isAgeUnknown } from './reasons/cause-text.ts';
+import { instanceOfUnit } from './signals/delays.ts';
+import { hopsByAwaitedInstance, suspectUnitsOn, suspicionOf, waitStates } from './signals/waits.ts';
+import { stoppedSinceMs } from './steps/manual-stop.ts';
+
+/** Whether other instances wait for this unit, with a delay that the diagnosis rates as harmful. */
+const causesHarmfulDelay = (cluster: ClusterHealth, node: NodeName, { unit }: UnitFacts): boolean => {
+  const instance = instanceOfUnit(cluster, node, unit);
+  return (
+    instance !== undefined &&
+    hopsByAwaitedInstance(cluster).has(instance) &&
+    waitStates(cluster).get(instance)?.delay.isHarmful === true
+  );
+};
+
+/** The node's units that have a fault, with its onset, and then the healthy peers of faulty units elsewhere. */
+const unitsToSample = (cluster: Cluster, node: string, snapshot: NodeUnits) => {
+  const causes = [...cluster.causes, ...cluster.warnings].filter((cause) =>
+    nodesToDiagnose([cause], cluster).has(node),
+  );
+  return [...new Set(causes.flatMap(({ services }) => services))]
+    .flatMap((service) => {
+      const instance = instanceAt(cluster, { service, node });
+      const unit = instance?.unit && unitIn(snapshot, instance.unit.unit);
+      if (instance === undefined || unit === undefined) return [];
+      const cause = causes.find((candidate) => hasSubject(candidate, instanceSubject(instance)));
+      return cause !== undefined || passesChecks(instance) ? [{ unit, cause }] : [];
+    })
+    .toSorted((a, b) => Number(a.cause === undefined) - Number(b.cause === undefined))
+    .map(({ unit, cause }) => ({
+      unit,
+      onset: cause && {
+        run: unit.invocation,
+        agoMs: isAgeUnknown(cause, cluster.facts) ? undefined : snapshot.atMs - cause.changeInterval.fromMs,
+      },
+    }));
+};
+
+/** Whether the plan reopens a service that went down after the changes of its node were last read. */
+const undoesUnreadStop = (cluster: Cluster, { target: { node }, changes }: Plan): boolean =>
+  instancesWithUnits(cluster, node, startedUnits(changes)).some(
+    (instance) => (stoppedSinceMs(cluster, instance) ?? 0) > (cluster.facts.changes.get(node)?.atMs ?? 0),
+  );
+
+/** Whether earlier diagnostics have found a fault of the instance. */
+const hasDiagnosedFault = (instance: InstanceState | undefined, cluster: Cluster): boolean =>
+  instance !== undefined &&
+  (diagnosedFaultOf(instance, cluster) !== undefined || unreachablePartnersOf(instance, cluster).length > 0);
+
+const instancesToDiagnose = (cluster: Cluster, node: NodeName, lastResult: Diagnostics | undefined) => {
+  const isNodeInvolved =
+    // A failing unit is not listed as a cause while another process answers at its port.
+    cluster.facts.units.get(node)?.units.some(isFailing) ||
+    nodesToDiagnose(cluster.causes, cluster).has(node) ||
+    // A diagnosis can move the node into a cause that has enough sample nodes without it.
+    lastResult?.instances.some(({ service }) =>
+      hasDiagnosedFault(instanceAt(cluster, { service, node }), cluster),
+    );
+  return isNodeInvolved ? [...cluster.instances.values()].filter(needsDiagnostics) : [];
+};
+
+export const focusOn = (cluster: Cluster, node: NodeName): Focus => ({
+  suspicion: () => suspicionOf(assessmentOf(cluster), node),
+  suspectUnits: () => suspectUnitsOn(assessmentOf(cluster), node),
+  needsOrdinaryLogLines: () => needsOrdinaryLogLines(cluster, node),
+  delaysRequests: (unit) => causesHarmfulDelay(assessmentOf(cluster), node, unit),
+  unitsToSample: (snapshot) => unitsToSample(cluster, node, snapshot),
+  instancesToDiagnose: (lastResult) => instancesToDiagnose(cluster, node, lastResult),
+  diagnosticsOf: (instance) => unitDiagnosticsOf(instance, cluster),
+  hasDiagnosedFault: (instance) => hasDiagnosedFault(instance, cluster),
+  awaitsCorrection: () => awaitsCorrection(cluster, node),
+  undoesUnreadStop: (plan) => undoesUnreadStop(cluster, plan),
+});

@@ -1,0 +1,34 @@
+/** Defines how a diagnosis directs the costly readings of a node, so that collectors need not know its rules. */
+
+import type { Plan } from './action.ts';
+import type { InstanceState } from './cluster.ts';
+import type { Diagnostics, UnitDiagnostics } from './diagnostics.ts';
+import type { LogExcerpt } from './measurement-schema.ts';
+import type { NodeUnits, UnitFacts } from './observation.ts';
+import type { UnitName } from './topology.ts';
+
+/** What the diagnosis knows about the slowness of a node's services. */
+export type Suspicion = 'none' | 'unusual' | 'harmful';
+
+/** What one evaluation wants to know about one node. `diagnose/focus.ts` computes each answer on demand. */
+export type Focus = {
+  readonly suspicion: () => Suspicion;
+  /** The running units that may hold up slow requests. */
+  readonly suspectUnits: () => readonly UnitName[];
+  /** Whether new log lines are clues even if they do not look like errors. */
+  readonly needsOrdinaryLogLines: () => boolean;
+  /** Whether other instances wait for the unit for too long. */
+  readonly delaysRequests: (unit: UnitFacts) => boolean;
+  /** The units whose logs are wanted, the most important first. */
+  readonly unitsToSample: (
+    snapshot: NodeUnits,
+  ) => readonly { readonly unit: UnitFacts; readonly onset: LogExcerpt['onset'] }[];
+  /** The failing instances of all nodes; empty unless this node is involved in a fault. */
+  readonly instancesToDiagnose: (lastResult: Diagnostics | undefined) => readonly InstanceState[];
+  /** The diagnostics that still apply to an instance, and whether they show a fault. */
+  readonly diagnosticsOf: (instance: InstanceState) => UnitDiagnostics | undefined;
+  readonly hasDiagnosedFault: (instance: InstanceState) => boolean;
+  /** Whether the node's recent changes must be read again: to notice a correction, or to learn who stopped a unit. */
+  readonly awaitsCorrection: () => boolean;
+  readonly undoesUnreadStop: (plan: Plan) => boolean;
+};
