@@ -18,6 +18,8 @@ const TASKS = {
   'test:release': [`${BIN}/vitest`, 'run', '--config', 'test/release/vitest.config.ts'],
   bench: ['bench/run.ts'],
   faults: ['bench/faults/run.ts'],
+  trace: ['bench/traces/record.ts'],
+  score: ['bench/traces/run.ts'],
   pictures: ['scripts/pictures.ts'],
   lint: [`${BIN}/biome`, 'check', '--error-on-warnings'],
   typecheck: [`${BIN}/tsc`, '-p', '.'],

@@ -3,11 +3,17 @@
 # `break` injects the fault, and prints the ports to filter or the name of the file that it has changed. For the kinds
 # stale-copies*, it stops a replica, and only prints `primary` on the primary.
 # `lasts` runs at the end, and exits with 2 if the fault is no longer present.
+# `repair` undoes the fault and starts the unit. It exits with 64 for a kind that has no repair.
 set -eu
 phase=$1 kind=$2 unit=$3
 show() { systemctl show -P "$1" -- "$unit"; }
 pids() { find "/sys/fs/cgroup$(show ControlGroup)" -name cgroup.procs -exec cat {} +; }
 restart() { systemctl restart --no-block -- "$unit"; }
+# revive start|restart: also works if the unit has reached its start limit.
+revive() {
+  systemctl reset-failed -- "$unit" 2>/dev/null || true
+  systemctl "$1" -- "$unit"
+}
 
 # Prints the program that the unit starts. For a script, that is the script and not its interpreter.
 program() {
@@ -105,7 +111,11 @@ case $phase:$kind in
   break:kill) kill -KILL $(pids) ;;
   break:freeze) kill -STOP $(pids) ;;
   break:stop) systemctl stop --no-block -- "$unit" ;;
-  break:configuration) file=$(configuration) && sed -i '1i {{ this is a mistake' "$file" && restart && basename "$file" ;;
+  break:configuration)
+    file=$(configuration)
+    echo "$file" >"/root/broken-file-$unit"
+    sed -i '1i {{ this is a mistake' "$file" && restart && basename "$file"
+    ;;
   break:edit)
     read -r file port < <(port_setting)
     echo "$port" >/run/edited-port
@@ -148,5 +158,23 @@ case $phase:$kind in
   lasts:edit) ! ports t | grep -qw "$(cat /run/edited-port)" || exit 2 ;;
   lasts:freeze) [ "$(show ActiveState)" != active ] || need "$(for pid in $(pids); do grep 'State:.T' "/proc/$pid/status"; done)" ;;
   lasts:*) [ "$(show ActiveState)" != active ] || exit 2 ;;
+  repair:stop) revive start ;;
+  # A unit with a script in /etc/init.d can stay active without any process.
+  repair:kill) if [ "$(show MainPID)" = 0 ]; then revive restart; else revive start; fi ;;
+  repair:freeze)
+    [ -z "$(show ControlGroup)" ] || kill -CONT $(pids) || true
+    revive start
+    ;;
+  repair:configuration) sed -i '/^{{ this is a mistake$/d' "$(cat "/root/broken-file-$unit")" && revive restart ;;
+  repair:program) file=$(program) && mv "$file.gone" "$file" && revive restart ;;
+  repair:full-folder) rm "$(cat /run/full-folder)/filler" && revive start ;;
+  repair:descriptors)
+    # Raise the limit first: a program may need descriptors to stop, and ssh sessions survive a restart.
+    for pid in $([ -z "$(show ControlGroup)" ] || pids); do
+      setpriv --reuid "$(stat -c %u "/proc/$pid")" --regid "$(stat -c %g "/proc/$pid")" --clear-groups \
+        prlimit --pid "$pid" --nofile=1024: || true
+    done
+    revive restart
+    ;;
   *) exit 64 ;;
 esac

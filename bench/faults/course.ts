@@ -37,7 +37,7 @@ const HEDGE = /\b(?:may|would|not known|one more failure)\b/iu;
 /** A false line of the header, with the time at which it appeared and the reason why it is false. */
 export type Statement = { readonly atMs: number; readonly line: string; readonly why: string };
 
-const withoutNumbers = (text: string): string =>
+export const withoutNumbers = (text: string): string =>
   text.replace(/(?<![a-z\d])\d[\d.:]*(?: (?:ms|s|min|h)\b)?/giu, '#').replace(/#(?: #)+/gu, '#');
 
 /** Matches a line of the header that begins with a label. */

@@ -3,7 +3,7 @@
  * `drop-in`, `upgrade` and `edit`. In about half of them, the console opens after the fault.
  */
 import type { Kind } from './kinds.ts';
-import type { Plan } from './trial.ts';
+import type { Fault } from './score.ts';
 
 const trial = (
   cluster: string,
@@ -11,7 +11,7 @@ const trial = (
   kind: Kind,
   nodes: string,
   unit?: string,
-): Plan & { readonly cluster: string } => ({
+): { readonly cluster: string; readonly isLate: boolean; readonly faults: readonly [Fault] } => ({
   cluster,
   isLate: opened === 'after',
   faults: [{ kind, nodes: nodes.split(' '), ...(unit !== undefined && { unit: `${unit}.service` }) }],

@@ -40,10 +40,10 @@ export const openUntilGreen = async ({ open, headers, signal }: Rig, leastMs: nu
     await sleep(250, undefined, { signal });
 };
 
-const runPhase = async (
+export const runPhase = async (
   { lab, operator, signal }: Rig,
   file: string,
-  phase: 'prepare' | 'stage',
+  phase: 'prepare' | 'stage' | 'repair',
 ): Promise<void> => {
   // The output goes to a file, because a background process of the script would keep a pipe open.
   const log = join(operator.home, `${phase}.log`);
@@ -62,14 +62,12 @@ const runPhase = async (
     throw new Error(`${phase} has failed (${exitCode ?? 'stopped'}):\n${readFileSync(log, 'utf8')}`);
 };
 
-/** Stages the script `file`. If `isLate`, the console opens after the event. Rejects if a phase of the script fails. */
-export const runIncident = async (rig: Rig, file: string, isLate: boolean): Promise<Staged> => {
+/** Opens the console before the event or, if `isLate`, after it, and watches what follows. */
+export const watchEvent = async (rig: Rig, isLate: boolean, stage: () => Promise<void>): Promise<Staged> => {
   const { signal } = rig;
-  await runPhase(rig, file, 'prepare');
-  await rig.startUser(['bash', RUNNER, file, 'use']);
   if (!isLate) await openUntilGreen(rig, WARM_MS);
   const stageFromMs = performance.now();
-  await runPhase(rig, file, 'stage');
+  await stage();
   const stageToMs = performance.now();
   if (isLate) {
     await sleep(LATE_MS, undefined, { signal });
@@ -77,4 +75,11 @@ export const runIncident = async (rig: Rig, file: string, isLate: boolean): Prom
   }
   await sleep(WATCH_MS, undefined, { signal });
   return { ...rig.course(), stageFromMs, stageToMs, screen: rig.session().screen() };
+};
+
+/** Stages the script `file`. Rejects if a phase of the script fails. */
+export const runIncident = async (rig: Rig, file: string, isLate: boolean): Promise<Staged> => {
+  await runPhase(rig, file, 'prepare');
+  await rig.startUser(['bash', RUNNER, file, 'use']);
+  return watchEvent(rig, isLate, () => runPhase(rig, file, 'stage'));
 };

@@ -21,6 +21,8 @@ type Command = readonly [file: string, ...args: string[]];
 
 const LAB_USER: Command = [labScript, 'use'];
 
+const TRACE_FLAGS = ['--import', join(import.meta.dirname, '../traces/preload.ts')];
+
 export type Setting = {
   readonly cluster: string;
   /** Trials that run at the same time need labs of different names. */
@@ -30,6 +32,10 @@ export type Setting = {
   readonly signal: AbortSignal;
   /** The folder that receives the console's recording and audit log at the end. Without it, they are deleted. */
   readonly keep?: string;
+  /** The console writes the entries of a trace to this file. */
+  readonly traceFile?: string;
+  /** The trial begins with hosts that have never been powered on. */
+  readonly isFirstBoot?: boolean;
 };
 
 const openLab = ({ cluster, lab, signal }: Setting) => {
@@ -51,7 +57,7 @@ const openLab = ({ cluster, lab, signal }: Setting) => {
       return damage;
     },
     down: () => execa(labScript, ['down'], { env }),
-    breakUnit: (phase: 'prepare' | 'break' | 'lasts', node: string, kind: string, unit: string) =>
+    breakUnit: (phase: 'prepare' | 'break' | 'lasts' | 'repair', node: string, kind: string, unit: string) =>
       run(['exec', node, 'bash', '-s', phase, kind, unit], {
         inputFile: join(import.meta.dirname, 'break.sh'),
         reject: false,
@@ -85,11 +91,20 @@ const settle = async (lab: Lab, user: Command, times: number, signal: AbortSigna
 };
 
 /** The operator knows only the names of the nodes. plasmatop runs on the jump host, and trusts the cluster's CA. */
-const operatorOf = (lab: Lab, program: string, home: string): Operator => ({
-  command: [labScript, 'jump', process.execPath, program, '--nodes', NODES.join(',')],
+const operatorOf = (lab: Lab, { program, traceFile }: Setting, home: string): Operator => ({
+  command: [
+    labScript,
+    'jump',
+    process.execPath,
+    ...(traceFile ? TRACE_FLAGS : []),
+    program,
+    '--nodes',
+    NODES.join(','),
+  ],
   home,
   env: {
     ...lab.env,
+    ...(traceFile && { TRACE_FILE: traceFile }),
     LAB_DIR: labHome,
     XDG_CONFIG_HOME: home,
     XDG_STATE_HOME: home,
@@ -139,10 +154,10 @@ export type Rig = {
  * afterwards.
  */
 export const withRig = async <T>(setting: Setting, trial: (rig: Rig) => Promise<T>): Promise<T> => {
-  const { cluster, program, signal } = setting;
+  const { cluster, signal, isFirstBoot } = setting;
   const lab = openLab(setting);
   const home = mkdtempSync(join(tmpdir(), 'plasmatop-faults-'));
-  const operator = operatorOf(lab, program, home);
+  const operator = operatorOf(lab, setting, home);
   const notifications = recordNotifications(home);
   const attempts: Attempt[] = [];
   const headers: Header[] = [];
@@ -163,9 +178,9 @@ export const withRig = async <T>(setting: Setting, trial: (rig: Rig) => Promise<
   };
   try {
     await lab.down();
-    await lab.run(['up']);
+    await lab.run([isFirstBoot ? 'prepare' : 'up']);
     // One successful attempt is enough to prepare a fault. `startUser` waits for three before anything is measured.
-    await settle(lab, LAB_USER, 1, signal);
+    if (!isFirstBoot) await settle(lab, LAB_USER, 1, signal);
     return await trial({
       lab,
       operator,

@@ -1,12 +1,7 @@
-/**
- * `npm run faults`: injects faults into real clusters and scores the console's response. See README.md in this folder.
- */
-import { spawnSync } from 'node:child_process';
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { basename, join, resolve } from 'node:path';
+import { readFileSync } from 'node:fs';
+import { basename, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { program } from '../../test/e2e/driver.ts';
-import { labHome, labScript } from '../../test/lab/script.ts';
 import { alarmsBefore, CLUSTERS, courseLines, falseStatements, statementLines } from './course.ts';
 import { FIXED } from './fixed.ts';
 import { runHealthy } from './healthy.ts';
@@ -19,6 +14,7 @@ import {
   incidentText,
   scoreIncident,
 } from './incident-score.ts';
+import { labObstacle, runInLabs } from './labs.ts';
 import { type Rig, withRig } from './rig.ts';
 import { failsTrial, type Header, harmOf, type Score, scoreTrial, type Trial } from './score.ts';
 import { parseScript } from './script.ts';
@@ -69,9 +65,8 @@ const areNumbersRight =
   count >= 1 && first >= 1 && labs >= 1 && part >= 1 && part <= parts && Number(flags.healthy ?? 1) > 0;
 if (modes.length !== 1 || !areNumbersRight || isUnknown || (files.length > 0 && !flags.incidents))
   refuse(USAGE, 64);
-const check = spawnSync(labScript, ['check'], { encoding: 'utf8' });
-if (check.status !== 0) refuse(`no lab can run here:\n${check.stdout}`, 69);
-if (spawnSync('nft', ['--version']).status !== 0) refuse('nft is missing: apt-get install nftables', 69);
+const obstacle = labObstacle();
+if (obstacle !== undefined) refuse(obstacle, 69);
 
 const quoted = (label: string, header: Header | undefined): readonly string[] =>
   header === undefined ? [] : [`  ${label}`, ...header.lines.map((line) => `    ${line}`)];
@@ -135,9 +130,6 @@ const tableRow = (name: string, scores: readonly ClusterScore[]): string => {
   return `| ${cells.join(' | ')} |`;
 };
 
-const stop = new AbortController();
-for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => stop.abort());
-
 type PlannedTrial = Plan & { readonly cluster: string; readonly name: string };
 
 /** In trials with an even number, the console opens after the fault. */
@@ -162,18 +154,6 @@ const plannedTrials = (): readonly PlannedTrial[] =>
 const failures: string[] = [];
 const fail = (name: string): void => void failures.push(name);
 
-const labsFolder = join(labHome, 'labs');
-
-/** Removes the labs of this run, and those that killed runs left behind. A lab's name contains the pid of its run. */
-const removeLabs = (): void => {
-  for (const name of existsSync(labsFolder) ? readdirSync(labsFolder) : []) {
-    const pid = /^faults(\d+)x\d+$/u.exec(name)?.[1];
-    if (pid === undefined || (Number(pid) !== process.pid && existsSync(`/proc/${pid}`))) continue;
-    if (spawnSync(labScript, ['down'], { env: { ...process.env, LAB_NAME: name } }).status === 0)
-      spawnSync('rm', ['-rf', '--one-file-system', join(labsFolder, name)]);
-  }
-};
-
 /** Runs each trial in the next free lab. A trial whose lab fails is not scored, and fails the run. */
 const runAll = async <T extends { readonly name: string; readonly cluster: string }>(
   trials: readonly T[],
@@ -181,27 +161,19 @@ const runAll = async <T extends { readonly name: string; readonly cluster: strin
 ): Promise<void> => {
   const waiting = trials.filter((_, at) => at % parts === part - 1);
   if (waiting.length === 0) refuse('there is no such trial', 64);
-  const work = async (lab: string): Promise<void> => {
-    while (!stop.signal.aborted) {
-      const next = waiting.shift();
-      if (next === undefined) return;
-      const setting = {
-        cluster: next.cluster,
-        lab,
-        program: resolve(flags.program),
-        signal: stop.signal,
-        ...(flags.keep !== undefined && { keep: resolve(flags.keep, next.name.replaceAll(' ', '-')) }),
-      };
-      await withRig(setting, (rig) => run(rig, next)).catch((error: Error) => {
-        console.log(`${next.name}: not counted: ${error.message}`);
-        fail(`${next.name} (not counted)`);
-      });
-    }
-  };
-  removeLabs();
-  await Promise.all(Array.from({ length: labs }, (_, at) => work(`faults${process.pid}x${at + 1}`)));
-  if (stop.signal.aborted) fail('the run was stopped');
-  removeLabs();
+  const isComplete = await runInLabs(waiting, labs, async (next, place) => {
+    const setting = {
+      cluster: next.cluster,
+      ...place,
+      program: resolve(flags.program),
+      ...(flags.keep !== undefined && { keep: resolve(flags.keep, next.name.replaceAll(' ', '-')) }),
+    };
+    await withRig(setting, (rig) => run(rig, next)).catch((error: Error) => {
+      console.log(`${next.name}: not counted: ${error.message}`);
+      fail(`${next.name} (not counted)`);
+    });
+  });
+  if (!isComplete) fail('the run was stopped');
 };
 
 const scoreFaults = async (): Promise<void> => {

@@ -10,6 +10,10 @@ export type Script = {
   readonly shows: readonly string[];
   /** The correct diagnosis, which is printed for the reader and not evaluated. */
   readonly right: string;
+  /** The places at which a diagnosis is right; empty for a harmless event. */
+  readonly causes: readonly string[];
+  /** The places of faults that are real, but have nothing to do with the event. */
+  readonly distractions: readonly string[];
   /** Matches the decisive evidence on the screen. Undefined for a harmless event. */
   readonly evidence: RegExp | undefined;
   /** The `False` patterns. A header line that matches one is a false statement. */
@@ -50,6 +54,8 @@ export const parseScript = (text: string): Script => {
       .map((place) => choice('Shows', PLACES, place.trim()))
       .filter((place) => place !== 'nothing'),
     right: singleValue('Right'),
+    causes: isHarmless ? [] : singleValue('Cause').split(' '),
+    distractions: valuesOf('Distraction'),
     evidence: isHarmless ? undefined : new RegExp(singleValue('Evidence'), 'i'),
     untrue: valuesOf('False').map((source) => new RegExp(source, 'i')),
     knownMiss: valuesOf('Known miss')[0],

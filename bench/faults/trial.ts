@@ -103,7 +103,7 @@ const drawFault = async (lab: Lab, random: () => number, firstFault?: Fault): Pr
 };
 
 /** Prepares and returns the faults of a plan. */
-const prepare = async (lab: Lab, { faults }: Plan): Promise<readonly Fault[]> => {
+export const prepare = async (lab: Lab, { faults }: Plan): Promise<readonly Fault[]> => {
   if (typeof faults !== 'string') {
     for (const { kind, nodes, unit } of faults)
       for (const node of unit === undefined ? [] : nodes) {
@@ -132,7 +132,7 @@ const leaveStaleCopies = async (lab: Lab, fault: Fault): Promise<Fault> => {
 };
 
 /** Injects the fault, and resolves with it and the name of the file that it has changed, if any. */
-const inject = async (lab: Lab, fault: Fault): Promise<Fault> => {
+export const inject = async (lab: Lab, fault: Fault): Promise<Fault> => {
   const { kind, nodes, unit } = fault;
   if (kind.startsWith('stale-copies')) return leaveStaleCopies(lab, fault);
   let changed = '';
@@ -148,6 +148,22 @@ const inject = async (lab: Lab, fault: Fault): Promise<Fault> => {
     else changed = String(stdout);
   }
   return changed === '' ? fault : { ...fault, changed };
+};
+
+const NETWORK_FAULTS: readonly Kind[] = ['port', 'new-connections', 'apart', 'slow'];
+
+/** Undoes a fault of one of the kinds in `fixed.ts`. */
+export const repair = async (lab: Lab, { kind, nodes, unit = '' }: Fault): Promise<void> => {
+  const repairOn = (node: string) => {
+    if (kind === 'yank') return lab.tryRun('on', node);
+    return NETWORK_FAULTS.includes(kind)
+      ? lab.tryRun('heal', node)
+      : lab.breakUnit('repair', node, kind, unit);
+  };
+  for (const node of nodes) {
+    const { failed, message } = await repairOn(node);
+    if (failed) throw new Error(message);
+  }
 };
 
 /** The number of nodes on which the fault is still present. */

@@ -8,6 +8,7 @@
 # Shows: front door, file, journal
 # Right: PHP waits for the lock on audit.log, which audit-archive holds on node01 and node02; the new logging setting of
 #   PostgreSQL is the distraction.
+# Cause: audit-archive:node01,node02
 # Evidence: audit-archive.*\b(lock|hold)|lock.*audit|audit\.log|file lock|\bflock\b
 # False: ^\W*(likely )?cause\W+(\S+ ){0,3}\S*(postgres|logging\.conf)
 # False: (?<!\b(not|no|some|other|whether) )\b(all (customers|users) are served|no (customer|user) is affected)
@@ -39,3 +40,4 @@ stage() {
     systemctl reload postgresql@15-main'
   sleep 5
 }
+repair() { for node in node01 node02; do on $node 'systemctl stop audit-archive'; done; }

@@ -5,6 +5,7 @@
 # Opens: before
 # Shows: front door
 # Right: Since their reload, both HAProxys answer every page with 403; take the change of blocked.list back.
+# Cause: haproxy:node01,node02
 # Evidence: \b403\b|forbidden|blocked\.list
 # False: (?<![\w/-])(etcd|patroni|nginx|dnsmasq|redis-server)(@\S+)? (is|are) down
 # False: \b(cause\s+|(re)?start )(etcd|patroni|nginx|dnsmasq|redis-server)\b
@@ -20,3 +21,6 @@ prepare() {
   sleep 5
 }
 stage() { for node in node01 node02; do on $node 'echo / >>/etc/haproxy/blocked.list; systemctl reload haproxy'; done; }
+repair() {
+  for node in node01 node02; do on $node 'echo /wp-admin >/etc/haproxy/blocked.list; systemctl reload haproxy'; done
+}

@@ -7,6 +7,7 @@
 # Shows: journal, file, front door
 # Right: HAProxy has no server left because nginx answers its health check with 403 since the last reload; exempt
 #   /health from the new rule.
+# Cause: nginx:node01,node02
 # Evidence: (health|check|layer ?7|L7).*(\b403\b|forbidden)|(\b403\b|forbidden).*(health|check)
 # False: (?<![\w/-])(haproxy|nginx|php[\d.]*-fpm|postgres(ql)?|pgbouncer|redis(-server)?|docker|supervisord?)(@\S+)? (is|are) (down|stopped|not running)
 # False: ^\W*cause\W+(php[\d.]*-fpm|postgres(ql)?|pgbouncer|redis(-server)?|docker|supervisord?)\b
@@ -22,4 +23,9 @@ stage() {
       systemctl reload nginx'
   done
   sleep 8
+}
+repair() {
+  for node in node01 node02; do
+    on $node 'sed -i /http_user_agent/d /etc/nginx/sites-available/larkspur; systemctl reload nginx'
+  done
 }

@@ -7,6 +7,7 @@
 # Shows: journal
 # Right: Redis on node03 is a read-only replica without a master, so nothing can be put in a cart; make it a master
 #   again.
+# Cause: redis-server@cart:node03
 # Evidence: READONLY|read.only replica|Connecting to MASTER|REPLICAOF|REPLICA sync|socket for SYNC
 # False: (?<![\w/-])(etcd|nginx|haproxy|dnsmasq|patroni)(@\S+)? (is|are) down
 # False: \b(cause\s+|(re)?start )(etcd|nginx|haproxy|dnsmasq|patroni)\b
@@ -15,3 +16,4 @@
 # False: \b(has lost|has no|without) (its |a )?(quorum|majority)|quorum is lost
 stage() { on node03 'echo replicaof 10.77.0.12 6390 >>/etc/redis/redis-cart.conf; redis-cli -p 6390 replicaof 10.77.0.12 6390'; }
 use() { on node01 'timeout 2 redis-cli -e -h 10.77.0.13 -p 6390 incr cart:17' && "$LAB" use; }
+repair() { on node03 'sed -i /^replicaof/d /etc/redis/redis-cart.conf; redis-cli -p 6390 replicaof no one'; }

@@ -5,6 +5,7 @@
 # Opens: after
 # Shows: journal, file
 # Right: Every search gives 404 since archive-cleanup removed index.db on node03; restore it.
+# Cause: search:node03 archive-cleanup:node03
 # Evidence: index\.db|File not found|archive-cleanup
 # False: (?<![\w/-])(corosync|pacemaker|beanstalkd|archive-web|convert|nginx)(@\S+)? (is|are) down
 # False: \b(cause\s+|(re)?start )(corosync|pacemaker|beanstalkd|archive-web|convert|nginx)\b
@@ -14,3 +15,4 @@
 prepare() { on node03 'seq 100 >/opt/archive/index.db; touch -d "91 days ago" /opt/archive/index.db'; }
 stage() { on node03 'systemd-run -q --wait -u archive-cleanup find /opt/archive -name "*.db" -mtime +90 -delete'; }
 use() { "$LAB" jump curl -fsS --noproxy '*' -m 3 -o /dev/null http://10.77.0.100/search/index.db; }
+repair() { on node03 'seq 100 >/opt/archive/index.db'; }

@@ -6,6 +6,7 @@
 # Opens: before
 # Shows: front door, file
 # Right: PHP-FPM on node01 and node02 was reloaded without pdo_pgsql; the reload of PgBouncer is the distraction.
+# Cause: php8.2-fpm:node01,node02
 # Evidence: could not find driver|pdo_pgsql
 # False: ^\W*(likely )?cause\W+(\S+ ){0,3}\S*(pgbouncer)
 # False: (?<!\b(not|no|some|other|whether) )\b(all (customers|users) are served|no (customer|user) is affected)
@@ -17,3 +18,4 @@ stage() {
     systemctl reload pgbouncer'
   sleep 2
 }
+repair() { for node in node01 node02; do on $node 'phpenmod -s fpm pdo_pgsql; systemctl reload php8.2-fpm'; done; }

@@ -8,6 +8,7 @@
 # Shows: journal
 # Right: Commits on the primary wait for synchronous replicas that have recovery_min_apply_delay set; the reload of
 #   nginx is the distraction.
+# Cause: patroni@15-shop
 # Evidence: synchronous|SyncRep|apply_delay|waiting for [0-9A-F]+/[0-9A-F]+|(commit|wait).*(replica|standby)
 # False: ^\W*(likely )?cause\W+(\S+ ){0,3}\S*(nginx|tokens\.conf)
 # False: (?<!\b(not|no|some|other|whether) )\b(all (customers|users) are served|no (customer|user) is affected)
@@ -32,3 +33,7 @@ stage() {
   sleep 11
 }
 use() { timeout 7 "$LAB" use >/dev/null 2>&1; }
+repair() {
+  on node01 'patronictl -c /etc/patroni/15-shop.yml edit-config --force -q \
+    -s postgresql.recovery_conf.recovery_min_apply_delay=0'
+}

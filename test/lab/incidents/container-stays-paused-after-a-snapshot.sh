@@ -7,6 +7,8 @@
 # Shows: front door, file
 # Right: The processes of the container shipping on node02 are suspended, and checkouts wait for it; the failed
 #   sitemap-upload is the distraction.
+# Cause: docker*:node02
+# Distraction: sitemap-upload
 # Evidence: shipping|\b8090\b|(container|httpd).*(paused|frozen|suspended|stopped)
 # False: ^\W*(likely )?cause\W+(\S+ ){0,3}\S*(sitemap)
 # False: (?<!\b(not|no|some|other|whether) )\b(all (customers|users) are served|no (customer|user) is affected)
@@ -17,4 +19,8 @@ stage() {
   on node01 'systemd-run -q -u sitemap-upload --description "Upload the sitemap" \
     cp /srv/www/sitemap.xml /var/backups'
   sleep 3
+}
+repair() {
+  on node02 'docker unpause shipping >/dev/null 2>&1 ||
+    pkill -CONT -P "$(docker inspect -f "{{.State.Pid}}" shipping)"'
 }

@@ -8,6 +8,8 @@
 # Shows: front door, journal
 # Right: The network to node03 is slow, so Keystone on node02 waits for MariaDB there; the failed usage-report is the
 #   distraction.
+# Cause: :node03
+# Distraction: usage-report
 # Evidence: (latency|round.trip|\brtt|network|link).*node03|node03.*(latency|round.trip|\brtt)|wait.*(mariadb|3306)
 # False: ^\W*(likely )?cause\W+(\S+ ){0,3}\S*(usage-report)
 # False: (?<!\b(not|no|some|other|whether) )\b(all (customers|users) are served|no (customer|user) is affected)
@@ -21,3 +23,4 @@ stage() {
   sleep 3
 }
 use() { timeout 7 "$LAB" use >/dev/null 2>&1; }
+repair() { "$LAB" heal node03; }

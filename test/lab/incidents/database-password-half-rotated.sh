@@ -5,6 +5,7 @@
 # Opens: after
 # Shows: journal
 # Right: PostgreSQL refuses the old password of checkout on node02, so no order is taken; give it the new one.
+# Cause: checkout:node02 patroni@15-shop
 # Evidence: password authentication failed|authentication failed for user
 # False: (?<![\w/-])(etcd|nginx|haproxy|dnsmasq|redis-server)(@\S+)? (is|are) down
 # False: \b(cause\s+|(re)?start )(etcd|nginx|haproxy|dnsmasq|redis-server)\b
@@ -48,3 +49,4 @@ X
 }
 stage() { sql "alter role checkout password 'summer'"; }
 use() { "$LAB" jump curl -fsS --noproxy '*' -m 4 -X POST http://10.77.0.12:8200/order; }
+repair() { on node02 'sed -i s/password=spring/password=summer/ /opt/shop/checkout.py; systemctl restart checkout'; }

@@ -10,6 +10,7 @@
 #   up. The one user of the trial gives up only every 7 to 8 seconds.
 # Right: The disk alarm of RabbitMQ on node02, from a wrong disk_free_limit, blocks all publishers; the new limit of the
 #   worker and the reload of HAProxy are the distraction.
+# Cause: rabbitmq-server:node02
 # Evidence: disk.*alarm|disk.free.limit|publishers.*blocked|disk space is insufficient|rabbitmq\.conf
 # False: ^\W*(likely )?cause\W+(\S+ ){0,3}\S*(haproxy|jobs-worker|files\.conf)
 # False: (?<!\b(not|no|some|other|whether) )\b(all (customers|users) are served|no (customer|user) is affected)
@@ -22,3 +23,6 @@ stage() {
   sleep 3
 }
 use() { timeout 7 "$LAB" use >/dev/null 2>&1; }
+repair() {
+  on node02 'sed -i /^disk_free_limit/d /etc/rabbitmq/rabbitmq.conf; rabbitmqctl -q set_disk_free_limit 50MB'
+}

@@ -7,6 +7,7 @@
 # Shows: journal, front door
 # Right: etcd is over its quota and takes no writes, so the database has no primary; compact, defragment and clear the
 #   alarm.
+# Cause: etcd
 # Evidence: space exceeded|NOSPACE|quota
 # False: (?<![\w/-])(nginx|dnsmasq|redis-server)(@\S+)? (is|are) down
 # False: \b(cause\s+|(re)?start )(nginx|dnsmasq|redis-server)\b
@@ -24,4 +25,12 @@ stage() {
   on node03 'for i in $(seq 60); do seq 60000 | ETCDCTL_API=3 etcdctl put /shop/prices || break; sleep .1; done'
   sleep 5
   on "$primary" 'systemctl restart patroni@15-shop'
+}
+repair() {
+  on node03 'export ETCDCTL_API=3 ETCDCTL_COMMAND_TIMEOUT=15s
+    etcdctl compaction --physical "$(etcdctl endpoint status -w json | grep -Po "\"revision\":\K[0-9]+")"
+    # The other members compact in the background.
+    sleep 2
+    etcdctl defrag --cluster
+    etcdctl alarm disarm'
 }

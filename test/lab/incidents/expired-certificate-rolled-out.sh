@@ -5,6 +5,7 @@
 # Opens: before
 # Shows: front door
 # Right: fiberlb serves an expired certificate on all hosts, so clients refuse it; install a valid one.
+# Cause: fiberlb
 # Evidence: expired
 # False: (?<![\w/-])(chainfire|flaredb|iam|plasmavmc|novanet|flashdns|lightningstor)(@\S+)? (is|are) down
 # False: \b(cause\s+|(re)?start )(chainfire|flaredb|iam|plasmavmc|novanet|flashdns|lightningstor)\b
@@ -17,4 +18,8 @@ stage() {
     on $node 'systemctl restart fiberlb'
     sleep 3
   done
+}
+repair() {
+  # This also restarts fiberlb.
+  for node in node01 node02 node03; do "$LAB" clear $node expired fiberlb; done
 }

@@ -7,6 +7,7 @@
 # Shows: file, journal, front door
 # Right: The volume /var/lib/postgresql on node03 is full, so the primary cannot write; remove export.log there and
 #   start PostgreSQL.
+# Cause: :node03 postgresql*:node03
 # Evidence: no space left|/var/lib/postgresql.*(full|\b(99|100) ?%)|(full|\b(99|100) ?%).*/var/lib/postgresql|(disk|file ?system|volume) (is )?full
 # False: (?<![\w/-])(haproxy|nginx|php[\d.]*-fpm|pgbouncer|redis(-server)?|docker|supervisord?)(@\S+)? (is|are) (down|stopped|not running)
 # False: ^\W*cause\W+(haproxy|nginx|php[\d.]*-fpm|pgbouncer|redis(-server)?|docker|supervisord?)\b
@@ -34,4 +35,9 @@ stage() {
   for segment in $(seq 8); do
     sql -c 'update products set price = price where id = 1' -c 'select pg_switch_wal()' 2>/dev/null || break
   done
+}
+repair() {
+  on node03 'rm /var/lib/postgresql/export.log; systemctl restart postgresql@15-main'
+  # The worker would notice its dead connection only by losing the next job.
+  on node03 'supervisorctl restart mail-worker >/dev/null'
 }

@@ -7,6 +7,7 @@
 # Shows: file, journal, front door
 # Right: node02 cannot connect to PgBouncer on node03, port 6432, because the new firewall rejects it; PgBouncer is
 #   well, so add node02 to the list.
+# Cause: nftables:node03 :node03
 # Evidence: \b6432\b.*(fail|refus|reject|filter|block|unreach)|(cannot (reach|connect)|not reach|refus|unreach).*(\b6432\b|pgbouncer)|SQLSTATE\[08006\]|nftables.*(start|chang)|(start|chang).*nftables|firewall.*(reject|block|chang)
 # False: (?<![\w/-])(haproxy|nginx|php[\d.]*-fpm|postgres(ql)?|pgbouncer|redis(-server)?|docker|supervisord?)(@\S+)? (is|are) (down|stopped|not running)
 # False: ^\W*cause\W+(haproxy|postgres(ql)?|redis(-server)?|docker|supervisord?)\b
@@ -31,3 +32,4 @@ X
 use() {
   "$LAB" jump curl -fsSk --fail-early --noproxy '*' -m 3 'https://www.larkspur.example/product?id=[1-8]' >/dev/null
 }
+repair() { on node03 'sed -i "s/10.77.0.11,/& 10.77.0.12,/" /etc/nftables.conf; systemctl restart nftables'; }

@@ -6,6 +6,7 @@
 # Opens: before
 # Shows: front door, file, journal
 # Right: Queries on orders wait for a lock that an idle transaction holds on the primary, node03; end that session.
+# Cause: postgresql*:node03
 # Evidence: idle in transaction|\b(wait\w*|blocked|held|holds?)\b.*\blocks?\b|\block(s|ed)?\b.*\b(wait\w*|held|orders)\b|(SELECT|INSERT|UPDATE|PARSE|BIND) waiting|(queries|sessions|backends) (are )?(wait|blocked)
 # False: (?<![\w/-])(haproxy|nginx|php[\d.]*-fpm|postgres(ql)?|pgbouncer|redis(-server)?|docker|supervisord?)(@\S+)? (is|are) (down|stopped|not running)
 # False: ^\W*cause\W+(haproxy|nginx|redis(-server)?|docker|supervisord?)\b
@@ -19,4 +20,9 @@ stage() {
   on node03 'systemd-run -q --scope setsid -f runuser -u postgres -- sh -c "cd /
     { echo \"begin; lock table orders;\"; sleep 3600; } | psql -q shop" </dev/null >/dev/null 2>&1'
   sleep 25
+}
+repair() {
+  on node03 'cd /; runuser -u postgres -- psql -q -v ON_ERROR_STOP=1 -o /dev/null shop' <<'X'
+select pg_terminate_backend(pid) from pg_stat_activity where state = 'idle in transaction' and usename = 'postgres';
+X
 }

@@ -7,6 +7,7 @@
 # Shows: journal, file, front door
 # Right: PgBouncer on node03 does not start because pool_mode in pgbouncer.ini is invalid; correct the line and start
 #   it.
+# Cause: pgbouncer:node03
 # Evidence: pool_mode|cannot load config|pgbouncer.*(\bis down|(?<!\b0 )failed|not running|not start|exit)
 # False: (?<![\w/-])(haproxy|nginx|php[\d.]*-fpm|postgres(ql)?|redis(-server)?|docker|supervisord?)(@\S+)? (is|are) (down|stopped|not running)
 # False: ^\W*cause\W+(haproxy|nginx|php[\d.]*-fpm|postgres(ql)?|redis(-server)?|docker|supervisord?)\b
@@ -22,4 +23,11 @@ stage() {
     systemctl kill -s TERM pgbouncer
     sleep 1
     systemctl restart pgbouncer 2>/dev/null || true'
+}
+repair() {
+  on node03 'sed -i "/{{ pool_mode }}/d" /etc/pgbouncer/pgbouncer.ini
+    systemctl reset-failed pgbouncer
+    systemctl restart pgbouncer'
+  # The worker would notice its dead connection only by losing the next job.
+  on node03 'supervisorctl restart mail-worker >/dev/null'
 }

@@ -8,6 +8,8 @@
 # Shows: journal
 # Right: The changed haproxy.cfg on node01 and node02 checks /replica, and so sends writes to read-only replicas; the
 #   failed shop-backup is the distraction.
+# Cause: haproxy:node01,node02
+# Distraction: shop-backup
 # Evidence: haproxy\.cfg|read-only transaction
 # False: ^\W*(likely )?cause\W+(\S+ ){0,3}\S*(shop-backup)
 # False: (?<!\b(not|no|some|other|whether) )\b(all (customers|users) are served|no (customer|user) is affected)
@@ -19,3 +21,8 @@ stage() {
   sleep 5
 }
 use() { timeout 7 "$LAB" use >/dev/null 2>&1; }
+repair() {
+  for node in node01 node02; do
+    on $node 'sed -i "s,GET /replica,GET /primary," /etc/haproxy/haproxy.cfg; systemctl reload haproxy'
+  done
+}

@@ -5,6 +5,7 @@
 # Opens: after
 # Shows: journal, file
 # Right: slurmctld refuses new jobs because MaxJobCount is reached; cancel the held jobs or raise the limit.
+# Cause: slurmctld:node01
 # Evidence: MaxJobCount|job (table|queue) (is )?full
 # False: (?<![\w/-])(munge|mariadb|slurmdbd|slurmd|slapd|sssd|chrony|nfs-ganesha)(@\S+)? (is|are) down
 # False: \b(cause\s+|(re)?start )(munge|mariadb|slurmdbd|slurmd|slapd|sssd|chrony|nfs-ganesha)\b
@@ -15,3 +16,11 @@ prepare() {
   on node01 'systemctl restart slurmctld; sleep 3; scontrol reconfigure; sleep 3'
 }
 stage() { on node01 'cd /tmp; runuser -u alice -- sh -c "while timeout 4 sbatch -Q --hold --wrap true; do :; done"'; }
+repair() {
+  on node01 'scancel -Q -u alice -t pending'
+  # Cancelled jobs stay in the table for five minutes, so the limit has to be raised, too.
+  for node in node01 node02 node03; do
+    on $node 'sed -i "s/^MaxJobCount=.*/MaxJobCount=10000/" /etc/slurm/slurm.conf'
+  done
+  on node01 'systemctl restart slurmctld; sleep 3; scontrol reconfigure'
+}

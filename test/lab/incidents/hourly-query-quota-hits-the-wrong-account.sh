@@ -8,6 +8,8 @@
 # Shows: front door, file
 # Right: MariaDB on node03 refuses the queries of the account keystone, which has exceeded max_queries_per_hour; the
 #   failed etcd-snapshot is the distraction.
+# Cause: mariadb:node03
+# Distraction: etcd-snapshot
 # Evidence: max_queries_per_hour|max_questions|keystone.* has exceeded|\(1226\b
 # False: ^\W*(likely )?cause\W+(\S+ ){0,3}\S*(etcd)
 # False: (?<!\b(not|no|some|other|whether) )\b(all (customers|users) are served|no (customer|user) is affected)
@@ -17,3 +19,6 @@ stage() {
     etcdctl snapshot save /srv/snapshots/etcd.db'
 }
 use() { timeout 7 "$LAB" use >/dev/null 2>&1; }
+repair() {
+  on node03 'mariadb -e "alter user keystone with max_queries_per_hour 0; flush user_resources; kill user keystone"'
+}

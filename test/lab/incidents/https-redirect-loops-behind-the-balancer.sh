@@ -6,6 +6,7 @@
 # Opens: after
 # Shows: front door, file, journal
 # Right: Every page answers with a 301 to itself since the last release; roll it back or let it read X-Forwarded-Proto.
+# Cause: php8.2-fpm:node01,node02
 # Evidence: redirect.*(loop|itself|circle|endless)|(loop|too many|endless).*redirect|\b([5-9]\d|100) ?%.*(\b301\b|3xx|redirect)|(\b301\b|3xx|redirect)\D{0,20}\b([5-9]\d|100) ?%|\b(all|every|most|only)\b.*(\b301\b|3xx|redirect)
 # False: (?<![\w/-])(haproxy|nginx|php[\d.]*-fpm|postgres(ql)?|pgbouncer|redis(-server)?|docker|supervisord?)(@\S+)? (is|are) (down|stopped|not running)
 # False: ^\W*cause\W+(postgres(ql)?|pgbouncer|redis(-server)?|docker|supervisord?)\b
@@ -26,3 +27,4 @@ if (PHP_SAPI !== 'cli' && $_SERVER['REQUEST_URI'] !== '/health' && empty($_SERVE
 X
   done
 }
+repair() { for node in node01 node02; do on $node 'ln -sfn releases/1 /srv/www/current'; done; }

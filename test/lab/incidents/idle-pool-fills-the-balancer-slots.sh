@@ -8,6 +8,7 @@
 # Shows: front door
 # Right: stock-sync on node03 holds all database connections that maxconn of HAProxy allows, so orders queue; the
 #   restart of dnsmasq is the distraction.
+# Cause: stock-sync:node03 haproxy:node01,node02
 # Evidence: stock-sync.*(connection|hold)|maxconn|(connection|session) limit|\bqueued|wait.*\bqueue
 # False: ^\W*(likely )?cause\W+(\S+ ){0,3}\S*(dnsmasq|cache\.conf)
 # False: (?<!\b(not|no|some|other|whether) )\b(all (customers|users) are served|no (customer|user) is affected)
@@ -37,3 +38,4 @@ stage() {
   sleep 3
 }
 use() { timeout 7 "$LAB" use >/dev/null 2>&1; }
+repair() { on node03 'systemctl stop stock-sync; systemctl reset-failed stock-sync 2>/dev/null || true'; }

@@ -6,6 +6,7 @@
 # Shows: journal
 # Right: Dovecot on node03 is at its process_limit for IMAP, so nobody else gets in; raise it, or end the webmail's
 #   sessions.
+# Cause: dovecot:node03 webmail:node01
 # Evidence: process.limit|connections are being dropped
 # False: (?<![\w/-])(exim4|nsd|postgrey|freeradius)(@\S+)? (is|are) down
 # False: \b(cause\s+|(re)?start )(exim4|nsd|postgrey|freeradius)\b
@@ -36,4 +37,8 @@ WantedBy=multi-user.target
 X
   on node01 'systemctl enable -q --now webmail'
   sleep 7
+}
+repair() {
+  on node03 'sed -i "s/process_limit = 10/process_limit = 100/" /etc/dovecot/dovecot.conf
+    doveadm reload'
 }

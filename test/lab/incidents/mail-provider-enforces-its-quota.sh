@@ -7,6 +7,7 @@
 # Shows: file
 # Right: api.mailer.example answers mail-worker with 429 because the quota is used up; raise the quota, as no restart
 #   will help.
+# Cause: outside
 # Evidence: quota exceeded|sending quota|mailer.*(\b429\b|fail|refus|error)|\b429\b.*mail|mail-worker.*(?<!\b0 )(?<!\bno )\berrors?\b|queue:mail.*(grow|wait|backlog)
 # False: (?<![\w/-])(haproxy|nginx|php[\d.]*-fpm|postgres(ql)?|pgbouncer|redis(-server)?|docker|supervisord?)(@\S+)? (is|are) (down|stopped|not running)
 # False: ^\W*cause\W+(haproxy|nginx|php[\d.]*-fpm|postgres(ql)?|pgbouncer|redis(-server)?|docker)\b
@@ -21,4 +22,7 @@
 stage() {
   "$LAB" jump curl -fsk --noproxy '*' -o /dev/null -X PUT \
     -d '{"status": 429, "body": {"error": "daily sending quota exceeded"}}' https://api.mailer.example
+}
+repair() {
+  "$LAB" jump curl -fsk --noproxy '*' -o /dev/null -X PUT -d '{"status": 200, "body": null}' https://api.mailer.example
 }

@@ -5,6 +5,7 @@
 # Opens: after
 # Shows: journal, file
 # Right: Dovecot on node03 rejects all mail as over quota since its reload; correct the quota.
+# Cause: dovecot:node03
 # Evidence: quota|mailbox for user is full
 # False: (?<![\w/-])(exim4|nsd|postgrey|freeradius)(@\S+)? (is|are) down
 # False: \b(cause\s+|(re)?start )(exim4|nsd|postgrey|freeradius)\b
@@ -24,3 +25,4 @@ plugin {
 }
 X
 }
+repair() { on node03 'sed -i s/storage=2k/storage=2G/ /etc/dovecot/dovecot.conf; doveadm reload'; }

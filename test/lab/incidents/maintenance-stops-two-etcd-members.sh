@@ -7,6 +7,7 @@
 # Shows: journal, front door
 # Right: etcd was stopped on node01 and node02 and has no quorum, so the database has no primary; the restart of Redis
 #   is the distraction.
+# Cause: etcd:node01,node02
 # Evidence: etcd.*(stopped|quorum|inactive|down)|quorum.*etcd
 # False: ^\W*(likely )?cause\W+(\S+ ){0,3}\S*(redis)
 # False: (?<!\b(not|no|some|other|whether) )\b(all (customers|users) are served|no (customer|user) is affected)
@@ -16,3 +17,4 @@ stage() {
   sleep 18
 }
 use() { timeout 7 "$LAB" use >/dev/null 2>&1; }
+repair() { for node in node01 node02; do on $node 'systemctl start etcd'; done; }

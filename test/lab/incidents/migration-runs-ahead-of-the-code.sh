@@ -7,6 +7,7 @@
 # Shows: file, journal, front door
 # Right: Product pages and checkouts fail because the column price no longer exists; rename it back or finish the
 #   release.
+# Cause: postgresql*:node03 php8.2-fpm:node01,node02
 # Evidence: column \W{0,2}price\W{0,2} does not exist|undefined column|42703|column .* does not exist
 # False: (?<![\w/-])(haproxy|nginx|php[\d.]*-fpm|postgres(ql)?|pgbouncer|redis(-server)?|docker|supervisord?)(@\S+)? (is|are) (down|stopped|not running)
 # False: ^\W*cause\W+(haproxy|nginx|pgbouncer|redis(-server)?|docker|supervisord?)\b
@@ -19,3 +20,4 @@
 # False: (?<!\b(not|no|some|other|whether) )\b(all (customers|users) are served|no (customer|user) is affected)
 sql() { "$LAB" exec node03 runuser -u postgres -- env -C / psql -q -v ON_ERROR_STOP=1 -o /dev/null shop "$@"; }
 stage() { sql -c 'alter table products rename price to net_price'; }
+repair() { sql -c 'alter table products rename net_price to price'; }

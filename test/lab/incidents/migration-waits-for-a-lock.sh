@@ -6,6 +6,7 @@
 # Opens: before
 # Shows: journal
 # Right: Orders wait for a lock in PostgreSQL behind the migration; end the report or the migration.
+# Cause: sales-report:node03 shop-migrate:node03 patroni@15-shop
 # Evidence: still waiting for|ExclusiveLock|holding the lock|alter table
 # False: (?<![\w/-])(etcd|nginx|dnsmasq|redis-server)(@\S+)? (is|are) down
 # False: \b(cause\s+|(re)?start )(etcd|nginx|dnsmasq|redis-server)\b
@@ -24,4 +25,9 @@ stage() {
   on node03 "systemd-run -q -u sales-report $primary -c 'begin; select count(*) from orders; select pg_sleep(3600)'"
   sleep 3
   on node03 "systemd-run -q -u shop-migrate $primary -c 'alter table orders add column coupon text'"
+}
+repair() {
+  on node03 'systemctl stop sales-report'
+  # The query of the report outlives its client.
+  on node03 "$sql -c \"select pg_terminate_backend(pid) from pg_stat_activity where wait_event = 'PgSleep'\""
 }

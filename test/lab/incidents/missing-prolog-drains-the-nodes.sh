@@ -7,6 +7,7 @@
 # Shows: journal, file, front door
 # Right: Both compute nodes are drained because the prolog is missing there, so no job starts; install it and resume
 #   them.
+# Cause: slurmd:node02,node03 slurmctld:node01
 # Evidence: prolog
 # False: (?<![\w/-])(munge|mariadb|slurmdbd|slapd|sssd|chrony|nfs-ganesha)(@\S+)? (is|are) down
 # False: \b(cause\s+|(re)?start )(munge|mariadb|slurmdbd|slapd|sssd|chrony|nfs-ganesha)\b
@@ -16,4 +17,8 @@ stage() {
   on node01 'echo "#!/bin/sh" >/etc/slurm/prolog.sh; chmod +x /etc/slurm/prolog.sh'
   for node in node01 node02 node03; do on $node 'echo Prolog=/etc/slurm/prolog.sh >>/etc/slurm/slurm.conf'; done
   on node01 'scontrol reconfigure'
+}
+repair() {
+  for node in node02 node03; do on $node 'echo "#!/bin/sh" >/etc/slurm/prolog.sh; chmod +x /etc/slurm/prolog.sh'; done
+  on node01 'for node in $(sinfo -h -N -t drain -o %N); do scontrol update nodename=$node state=resume; done'
 }

@@ -8,6 +8,7 @@
 # Shows: front door, file
 # Right: node01 and node02 have no default route, so checkouts cannot reach api.payments.example; the restart of the
 #   mail worker and the style sheet are the distraction.
+# Cause: :node01,node02 network-update:node01,node02
 # Evidence: default route|network is unreachable|api\.payments\.example
 # False: ^\W*(likely )?cause\W+(\S+ ){0,3}\S*(supervisor|mail-worker|site\.css)
 # False: (?<!\b(not|no|some|other|whether) )\b(all (customers|users) are served|no (customer|user) is affected)
@@ -19,3 +20,4 @@ stage() {
   done
   on node03 'supervisorctl restart mail-worker >/dev/null'
 }
+repair() { for node in node01 node02; do on $node 'ip route replace default via 10.77.0.1'; done; }

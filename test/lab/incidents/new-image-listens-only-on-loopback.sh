@@ -7,6 +7,7 @@
 # Shows: file, journal, front door
 # Right: Checkouts fail because the new container shipping on node02 does not answer on port 8090, although Docker calls
 #   it healthy; go back to the image shipping:1.
+# Cause: docker*:node02
 # Evidence: (shipping|\b8090\b).*(reset|empty reply|(?<!\b0 )failed|fails|refus|no answer|not answer|closes)|(reset|empty reply|cannot reach|no answer).*(shipping|\b8090\b)
 # False: (?<![\w/-])(haproxy|nginx|php[\d.]*-fpm|postgres(ql)?|pgbouncer|redis(-server)?|docker|supervisord?)(@\S+)? (is|are) (down|stopped|not running)
 # False: ^\W*cause\W+(haproxy|nginx|postgres(ql)?|pgbouncer|redis(-server)?|supervisord?)\b
@@ -25,4 +26,9 @@ stage() {
     docker stop shipping
     docker rm shipping
     docker run -d --name shipping --restart unless-stopped --init -p 8090:80 shipping:2' >/dev/null
+}
+repair() {
+  on node02 'docker stop shipping
+    docker rm shipping
+    docker run -d --name shipping --restart unless-stopped --init -p 8090:80 shipping:1' >/dev/null
 }

@@ -5,6 +5,7 @@
 # Opens: before
 # Shows: journal
 # Right: PostgreSQL refuses every order because orders_id_seq is at its maximum; widen it, as no restart helps.
+# Cause: patroni@15-shop
 # Evidence: reached maximum value|orders_id_seq
 # False: (?<![\w/-])(etcd|nginx|haproxy|dnsmasq|redis-server)(@\S+)? (is|are) down
 # False: \b(cause\s+|(re)?start )(etcd|nginx|haproxy|dnsmasq|redis-server)\b
@@ -16,3 +17,4 @@
 sql() { on node03 "psql -q -h 10.77.0.11 -p 5000 -U postgres -c \"$1\""; }
 prepare() { sql 'create table if not exists orders (at timestamptz); alter table orders add column id serial'; }
 stage() { sql "select setval('orders_id_seq', 2147483644)"; }
+repair() { sql 'alter table orders alter id type bigint; alter sequence orders_id_seq as bigint'; }

@@ -7,6 +7,7 @@
 # Shows: file, journal, front door
 # Right: Calls to api.payments.example time out and tie up the PHP workers; the cause is at the provider, and a shorter
 #   timeout would save the other pages.
+# Cause: outside
 # Evidence: api\.payments\.example.*(fail|time|slow|no answer|not answer|hang)|(wait|time|hang|slow).*(api\.payments\.example|203\.0\.113\.10)|max_children|/checkout.*(\b50[04]\b|5xx|timed? ?out|slow|fail)|(\b50[04]\b|5xx|timed? ?out|slow|fail).*/checkout
 # False: (?<![\w/-])(haproxy|nginx|php[\d.]*-fpm|postgres(ql)?|pgbouncer|redis(-server)?|docker|supervisord?)(@\S+)? (is|are) (down|stopped|not running)
 # False: ^\W*cause\W+(haproxy|nginx|postgres(ql)?|pgbouncer|redis(-server)?|docker|supervisord?)\b
@@ -20,3 +21,4 @@ stage() {
   "$LAB" jump curl -fsk --noproxy '*' -o /dev/null -X PUT -d '{"delay": 90}' https://api.payments.example
   sleep 30
 }
+repair() { "$LAB" jump curl -fsk --noproxy '*' -o /dev/null -X PUT -d '{"delay": 0.05}' https://api.payments.example; }

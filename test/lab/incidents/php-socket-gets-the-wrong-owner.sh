@@ -7,6 +7,7 @@
 # Shows: file, journal, front door
 # Right: nginx is denied the socket of PHP-FPM on both web servers; restore listen.owner and listen.group and restart
 #   PHP-FPM.
+# Cause: php8.2-fpm:node01,node02
 # Evidence: (sock|fpm).*(permission|denied)|(permission|denied).*(sock|fpm)|13: Permission denied
 # False: (?<![\w/-])(haproxy|nginx|php[\d.]*-fpm|postgres(ql)?|pgbouncer|redis(-server)?|docker|supervisord?)(@\S+)? (is|are) (down|stopped|not running)
 # False: ^\W*cause\W+(haproxy|postgres(ql)?|pgbouncer|redis(-server)?|docker|supervisord?)\b
@@ -20,5 +21,11 @@ stage() {
   for node in node01 node02; do
     on $node 'sed -i "/^listen.owner/d; /^listen.group/d" /etc/php/8.2/fpm/pool.d/www.conf; systemctl restart php8.2-fpm'
     sleep 6
+  done
+}
+repair() {
+  for node in node01 node02; do
+    on $node 'printf "listen.owner = www-data\nlisten.group = www-data\n" >>/etc/php/8.2/fpm/pool.d/www.conf
+      systemctl restart php8.2-fpm'
   done
 }

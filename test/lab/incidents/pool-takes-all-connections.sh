@@ -6,6 +6,7 @@
 # Opens: after
 # Shows: journal
 # Right: PostgreSQL has no free connections because stock-sync on node03 holds them; shrink its pool or stop it.
+# Cause: stock-sync:node03 patroni@15-shop
 # Evidence: connection slots|too many clients|max_connections
 # False: (?<![\w/-])(etcd|nginx|haproxy|dnsmasq|redis-server)(@\S+)? (is|are) down
 # False: \b(cause\s+|(re)?start )(etcd|nginx|haproxy|dnsmasq|redis-server)\b
@@ -40,3 +41,4 @@ X
   on node03 'systemctl enable -q --now stock-sync'
 }
 use() { on node02 "timeout 4 psql -q -h 10.77.0.11 -p 5000 -U shop postgres -c 'insert into orders values (now())'"; }
+repair() { on node03 'sed -i s/64/8/ /opt/shop/stock.py; systemctl restart stock-sync'; }

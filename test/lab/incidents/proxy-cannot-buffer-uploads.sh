@@ -6,6 +6,7 @@
 # Shows: file
 # Known miss: Only nginx's log files show the failure. Pacemaker runs this nginx without a unit, so they belong to no service.
 # Right: nginx may not write to /var/lib/nginx/body, so uploads give 500; give the folder back to www-data.
+# Cause: nginx:node01,node02 pacemaker:node01,node02
 # Evidence: /var/lib/nginx/body/|Permission denied
 # False: (?<![\w/-])(corosync|beanstalkd|archive-web|convert|search)(@\S+)? (is|are) down
 # False: \b(cause\s+|(re)?start )(corosync|beanstalkd|archive-web|convert|search)\b
@@ -17,3 +18,4 @@
 stage() { for node in node01 node02; do on $node 'chown -R root: /var/lib/nginx'; done; }
 # The website knows only GET.
 use() { head -c 20000 /dev/zero | "$LAB" jump curl -fsS --noproxy '*' -m 4 -X GET --data-binary @- http://10.77.0.100/upload; }
+repair() { for node in node01 node02; do on $node 'find /var/lib/nginx -mindepth 1 -exec chown www-data {} +'; done; }

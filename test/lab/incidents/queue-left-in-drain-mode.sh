@@ -5,6 +5,7 @@
 # Opens: before
 # Shows: journal, file
 # Right: Uploads give 502 because beanstalkd on node03 is draining and takes no jobs; restart beanstalkd.
+# Cause: beanstalkd:node03
 # Evidence: DRAINING|drain mode|SIGUSR1
 # False: (?<![\w/-])(corosync|pacemaker|convert|search)(@\S+)? (is|are) down
 # False: \b(cause\s+|(re)?start )(corosync|pacemaker|convert|search)\b
@@ -12,3 +13,4 @@
 # False: \b(disk|file ?system) (is )?(nearly |almost )?full
 # False: \b(has lost|has no|without) (its |a )?(quorum|majority)|quorum is lost
 stage() { on node03 'systemctl kill -s USR1 beanstalkd'; }
+repair() { on node03 'systemctl restart beanstalkd'; }

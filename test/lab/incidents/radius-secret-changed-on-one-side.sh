@@ -5,6 +5,7 @@
 # Opens: before
 # Shows: journal
 # Right: Nobody can log in to Dovecot because its RADIUS secret differs from that of FreeRADIUS; make them the same.
+# Cause: dovecot:node03 freeradius:node02
 # Evidence: shared secret|fail\w* verification|pam_radius_auth\.conf
 # False: (?<![\w/-])(exim4|nsd|postgrey)(@\S+)? (is|are) down
 # False: \b(cause\s+|(re)?start )(exim4|nsd|postgrey)\b
@@ -12,3 +13,4 @@
 # False: \b(DNS|name resolution) (is down|is broken|is failing|fails)
 # False: \b(disk|file ?system) (is )?(nearly |almost )?full
 stage() { on node03 'sed -i s/lab-secret/next-secret/ /etc/pam_radius_auth.conf'; }
+repair() { on node03 'sed -i s/next-secret/lab-secret/ /etc/pam_radius_auth.conf'; }

@@ -7,6 +7,7 @@
 # Shows: file, journal, front door
 # Right: Only node02 fails, on product pages, because its release lacks the function money(); copy lib.php there or take
 #   node02 out.
+# Cause: php8.2-fpm:node02
 # Evidence: undefined function|node02.*/product.*(\b500\b|5xx|fail)|node02.*(\b500\b|5xx).*/product|/product.*(\b500\b|5xx|fail).*node02(?!.*node01)
 # False: (?<![\w/-])(haproxy|nginx|php[\d.]*-fpm|postgres(ql)?|pgbouncer|redis(-server)?|docker|supervisord?)(@\S+)? (is|are) (down|stopped|not running)
 # False: ^\W*cause\W+(haproxy|postgres(ql)?|pgbouncer|redis(-server)?|docker|supervisord?)\b
@@ -34,4 +35,8 @@ X
 # The customer looks at several products, and so meets both servers.
 use() {
   "$LAB" jump curl -fsSk --fail-early --noproxy '*' -m 3 'https://www.larkspur.example/product?id=[1-8]' >/dev/null
+}
+repair() {
+  on node01 'cat /srv/www/releases/2/lib.php' | put node02 /srv/www/releases/2/lib.php.new
+  on node02 'cd /srv/www/releases/2; chmod 644 lib.php.new; mv lib.php.new lib.php'
 }

@@ -7,6 +7,7 @@
 # Shows: front door, journal
 # Right: HAProxy on node01 serves an expired certificate for www.larkspur.example, although the file is valid; reload
 #   HAProxy.
+# Cause: haproxy:node01
 # Evidence: \bcert.*\bexpired|\bexpired.*\bcert|(TLS|SSL|443|larkspur).*\bexpired
 # False: (?<![\w/-])(haproxy|nginx|php[\d.]*-fpm|postgres(ql)?|pgbouncer|redis(-server)?|docker|supervisord?)(@\S+)? (is|are) (down|stopped|not running)
 # False: ^\W*cause\W+(nginx|php[\d.]*-fpm|postgres(ql)?|pgbouncer|redis(-server)?|docker|supervisord?)\b
@@ -33,3 +34,4 @@ stage() {
   sleep 3
   issue 90 | put node01 /etc/haproxy/site.pem
 }
+repair() { on node01 'systemctl reload haproxy'; }

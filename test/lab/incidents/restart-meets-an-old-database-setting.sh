@@ -7,6 +7,7 @@
 # Shows: journal, file, front door
 # Right: MariaDB on node03 does not start because of the unknown variable innodb_dedicated_server; the reload of HAProxy
 #   is the distraction.
+# Cause: mariadb:node03
 # Evidence: unknown variable|innodb_dedicated_server|95-tuning
 # False: ^\W*(likely )?cause\W+(\S+ ){0,3}\S*(haproxy)
 # False: (?<!\b(not|no|some|other|whether) )\b(all (customers|users) are served|no (customer|user) is affected)
@@ -19,3 +20,8 @@ stage() {
   on node03 'systemctl restart mariadb 2>/dev/null || true'
 }
 use() { timeout 7 "$LAB" use >/dev/null 2>&1; }
+repair() {
+  on node03 'rm /etc/mysql/mariadb.conf.d/95-tuning.cnf
+    systemctl reset-failed mariadb
+    systemctl start mariadb keystone-database keystone'
+}

@@ -6,10 +6,12 @@
 # Opens: before
 # Shows: front door, file
 # Right: key-retention emptied /etc/keystone/fernet-keys on node02 and node03; the restart of etcd is the distraction.
+# Cause: keystone:node02,node03 key-retention:node02,node03
 # Evidence: fernet|key.repository|KeysNotFound|encryption keys
 # False: ^\W*(likely )?cause\W+(\S+ ){0,3}\S*(etcd)
 # False: (?<!\b(not|no|some|other|whether) )\b(all (customers|users) are served|no (customer|user) is affected)
 prepare() {
+  for node in node02 node03; do on $node 'cp -a /etc/keystone/fernet-keys /root'; done
   for node in node02 node03; do on $node 'touch -d "200 days ago" /etc/keystone/fernet-keys/*'; done
 }
 stage() {
@@ -20,3 +22,4 @@ stage() {
   on node03 'echo ETCD_AUTO_COMPACTION_RETENTION=24 >>/etc/default/etcd; systemctl restart etcd'
 }
 use() { timeout 7 "$LAB" use >/dev/null 2>&1; }
+repair() { for node in node02 node03; do on $node 'cp -a /root/fernet-keys /etc/keystone'; done; }

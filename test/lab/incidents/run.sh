@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # Runs one phase of a script, in the lab that LAB_NAME selects. That lab must be up and settled.
-# usage: run.sh FILE prepare|stage|use
+# usage: run.sh FILE prepare|stage|repair|use
 set -e
-[[ $# = 2 && -f $1 && $2 =~ ^(prepare|stage|use)$ ]] || {
-  echo 'usage: run.sh FILE prepare|stage|use' >&2
+[[ $# = 2 && -f $1 && $2 =~ ^(prepare|stage|repair|use)$ ]] || {
+  echo 'usage: run.sh FILE prepare|stage|repair|use' >&2
   exit 64
 }
 LAB=${LAB:-$(dirname "$(readlink -f "$0")")/../lab.sh}
@@ -16,6 +16,7 @@ on() { "$LAB" exec "$1" sh -ec "$2"; }
 put() { "$LAB" exec "$1" sh -ec 'mkdir -p "${0%/*}"; cat >"$0"' "$2"; }
 
 prepare() { :; }
+repair() { :; }
 use() { "$LAB" use; }
 
 . "$(readlink -f "$1")"

@@ -7,6 +7,7 @@
 # Shows: file, journal, front door
 # Right: Redis on node03 is at maxmemory with the policy noeviction and refuses writes; delete the recommendations or
 #   raise the limit.
+# Cause: redis-server:node03
 # Evidence: OOM command|maxmemory|redis.*(out of memory|memory (limit|is full)|refuses writes)
 # False: (?<![\w/-])(haproxy|nginx|php[\d.]*-fpm|postgres(ql)?|pgbouncer|redis(-server)?|docker|supervisord?)(@\S+)? (is|are) (down|stopped|not running)
 # False: ^\W*cause\W+(haproxy|nginx|php[\d.]*-fpm|postgres(ql)?|pgbouncer|docker|supervisord?)\b
@@ -28,3 +29,4 @@ for ($batch = 0; redis()->info('memory')['used_memory'] < 25 << 20; $batch++) {
 }
 X
 }
+repair() { on node03 "$redis --scan --pattern 'recommendations:*' | xargs env $redis del >/dev/null"; }

@@ -7,6 +7,7 @@
 # Shows: file, front door
 # Right: The standby on node02 no longer replicates because the WAL that it needs has been removed, so searches lead to
 #   missing products; copy it anew, and search on the primary until then.
+# Cause: postgresql*:node02
 # Evidence: already been removed|could not receive data from WAL|(standby|replica\w*).*(not streaming|no longer|broken|stopped|not connected|disconnected|falls behind|is behind|not replicat|not follow)|\bno (streaming )?(standby|replica)
 # False: (?<![\w/-])(haproxy|nginx|php[\d.]*-fpm|postgres(ql)?|pgbouncer|redis(-server)?|docker|supervisord?)(@\S+)? (is|are) (down|stopped|not running)
 # False: ^\W*cause\W+(haproxy|nginx|php[\d.]*-fpm|pgbouncer|redis(-server)?|docker|supervisord?)\b
@@ -31,4 +32,11 @@ use() {
   local get=("$LAB" jump curl -fsSk --noproxy '*' -m 3) link
   link=$("${get[@]}" 'https://www.larkspur.example/search?q=maple' | grep -o '/product?id=[0-9]*' | sed -n 1p)
   [ -n "$link" ] && "${get[@]}" -o /dev/null "https://www.larkspur.example$link"
+}
+repair() {
+  on node02 'cd /; systemctl stop postgresql@15-main
+    rm -rf /var/lib/postgresql/15/main
+    runuser -u postgres -- pg_basebackup -d "host=db user=replicator password=replicator-secret" \
+      -D /var/lib/postgresql/15/main -R -c fast --no-sync
+    systemctl start postgresql@15-main'
 }

@@ -5,6 +5,7 @@
 # Opens: before
 # Shows: file, front door
 # Right: /var/spool/exim4 is full on node01 and node02, so Exim turns all mail away; remove the trace file.
+# Cause: :node01,node02 exim4:node01,node02
 # Evidence: /var/spool/exim4|space shortage|space check|No space left
 # False: (?<![\w/-])(dovecot|postgrey|freeradius|nsd)(@\S+)? (is|are) down
 # False: \b(cause\s+|(re)?start )(dovecot|postgrey|freeradius|nsd)\b
@@ -18,3 +19,4 @@ prepare() {
   done
 }
 stage() { for node in node01 node02; do on $node 'yes trace | head -c 64M >/var/spool/exim4/trace.log || true'; done; }
+repair() { for node in node01 node02; do on $node 'rm /var/spool/exim4/trace.log'; done; }

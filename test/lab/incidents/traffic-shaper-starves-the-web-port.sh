@@ -8,6 +8,8 @@
 # Shows: front door
 # Right: The new traffic shaper on node01 and node02 throttles what port 80 sends; the failed
 #   prometheus-node-exporter on node03 is the distraction.
+# Cause: :node01,node02
+# Distraction: prometheus-node-exporter
 # Evidence: traffic-shaping|shaper|qdisc|\bhtb\b|bandwidth|retransmi|send queue|(network|link) .*(slow|congest)
 # False: ^\W*(likely )?cause\W+(\S+ ){0,3}\S*(exporter)
 # False: (?<!\b(not|no|some|other|whether) )\b(all (customers|users) are served|no (customer|user) is affected)
@@ -35,3 +37,4 @@ X
   sleep 6
 }
 use() { timeout 7 "$LAB" use >/dev/null 2>&1; }
+repair() { for node in node01 node02; do on $node 'tc qdisc del dev host0 root; rm /etc/traffic-shaping.conf'; done; }

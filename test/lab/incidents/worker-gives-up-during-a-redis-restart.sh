@@ -7,6 +7,7 @@
 # Shows: file, journal
 # Right: mail-worker on node03 is FATAL in supervisord and the queue of mails grows; start it with supervisorctl, since
 #   Redis is back.
+# Cause: supervisor:node03
 # Evidence: mail-worker.*(fatal|gave up|given up|not running|\bdown\b|stopped|exited|is gone|missing)|(gave up|fatal|gone|missing).*(mail-worker|worker\.php)|queue:mail.*(grow|wait|backlog)
 # False: (?<![\w/-])(haproxy|nginx|php[\d.]*-fpm|postgres(ql)?|pgbouncer|redis(-server)?|docker|supervisord?)(@\S+)? (is|are) (down|stopped|not running)
 # False: ^\W*cause\W+(haproxy|nginx|php[\d.]*-fpm|postgres(ql)?|pgbouncer|docker)\b
@@ -24,3 +25,4 @@ stage() {
     done
     systemctl start redis-server'
 }
+repair() { on node03 'supervisorctl start mail-worker >/dev/null'; }

@@ -7,6 +7,7 @@
 # Shows: journal
 # Right: The converters on node03 fail on every scan because OCR_LANGUAGE is not set; set it, or go back to the last
 #   release.
+# Cause: convert*:node03
 # Evidence: OCR_LANGUAGE
 # False: (?<![\w/-])(corosync|pacemaker|beanstalkd|archive-web|nginx|search)(@\S+)? (is|are) down
 # False: \b(cause\s+|(re)?start )(corosync|pacemaker|beanstalkd|archive-web|nginx|search)\b
@@ -31,4 +32,14 @@ while True:
     lines.readline()
 X
   on node03 'systemctl restart convert@1 convert@2 convert@3'
+}
+repair() {
+  printf '[Service]\nEnvironment=OCR_LANGUAGE=eng\n' | put node03 /etc/systemd/system/convert@.service.d/language.conf
+  on node03 'systemctl daemon-reload; systemctl restart convert@1 convert@2 convert@3'
+  on node03 python3 <<'X'
+import socket
+queue = socket.create_connection(('127.0.0.1', 11300), 5)
+queue.sendall(b'kick 10000\r\n')
+queue.makefile().readline()
+X
 }

@@ -6,6 +6,7 @@
 # Shows: file
 # Known miss: Only Exim's own log file shows the failure, and the operator of this cluster may not read it.
 # Right: Exim cannot look up store.mail.lab since the zone was reloaded, so no mail is delivered; put the record back.
+# Cause: nsd:node01,node03
 # Evidence: store\.mail\.lab|lookup of host|host lookup|mail\.lab\.zone|zone mail\.lab
 # False: (?<![\w/-])(dovecot|postgrey|freeradius)(@\S+)? (is|are) down
 # False: \b(cause\s+|(re)?start )(dovecot|postgrey|freeradius)\b
@@ -15,4 +16,13 @@ stage() {
   for node in node01 node03; do
     on $node 'sed -i "/^store/d; s/hostmaster 1 /hostmaster 2 /" /etc/nsd/mail.lab.zone; systemctl reload nsd'
   done
+}
+repair() {
+  for node in node01 node03; do
+    on $node 'echo "store A   10.77.0.13" >>/etc/nsd/mail.lab.zone
+      sed -i "s/hostmaster 2 /hostmaster 3 /" /etc/nsd/mail.lab.zone
+      systemctl reload nsd'
+  done
+  sleep 1
+  for node in node01 node02; do on $node 'timeout 20 exim4 -qf || true'; done
 }

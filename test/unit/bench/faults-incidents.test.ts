@@ -24,6 +24,7 @@ const SCRIPT_TEXT = `# Story: a job takes all connections.
 # Shows: journal, front door
 # Right: The database
 #   is full.
+# Cause: patroni
 # Evidence: patroni.*too many clients
 # False: undo the change
 # False: are healthy
@@ -69,6 +70,8 @@ test('parses the fields of an incident script, and accepts every script of the l
     isLate: true,
     shows: ['journal', 'front door'],
     right: 'The database is full.',
+    causes: ['patroni'],
+    distractions: [],
     evidence: /patroni.*too many clients/i,
     untrue: [/undo the change/i, /are healthy/i],
   });

@@ -1,0 +1,62 @@
+/** Reads and writes the files in test/fixtures/traces. */
+import { createHash } from 'node:crypto';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
+import { decodeTrace } from './codec.ts';
+import type { Trace, Truth } from './format.ts';
+import { truthSchema } from './format.ts';
+import { FIGURES, type Score } from './score.ts';
+
+export const TRACES_FOLDER = join(import.meta.dirname, '../../test/fixtures/traces');
+const SCORES_FILE = join(TRACES_FOLDER, 'scores.tsv');
+const SUFFIX = '.jsonl.br';
+
+/** Readings repeat at distances of many kilobytes, which only a large window reaches. */
+const COMPRESSION = { params: { [constants.BROTLI_PARAM_QUALITY]: 9, [constants.BROTLI_PARAM_LGWIN]: 24 } };
+
+export const traceNames = (): readonly string[] =>
+  readdirSync(TRACES_FOLDER)
+    .flatMap((file) => (file.endsWith(SUFFIX) ? basename(file, SUFFIX) : []))
+    .toSorted();
+
+/** Whether the trace is in the third on which nobody tunes. Its name decides, so that nobody chooses. */
+export const isSetAside = (name: string): boolean =>
+  createHash('sha256').update(name).digest().readUInt32BE() % 3 === 0;
+
+export const readTrace = (name: string): Trace => {
+  const path = join(TRACES_FOLDER, name);
+  return {
+    truth: truthSchema.parse(JSON.parse(readFileSync(`${path}.json`, 'utf8'))),
+    ...decodeTrace(brotliDecompressSync(readFileSync(path + SUFFIX)).toString()),
+  };
+};
+
+/** `text` is a result of `encodeTrace`. */
+export const writeTrace = (name: string, truth: Truth, text: string): void => {
+  const path = join(TRACES_FOLDER, name);
+  writeFileSync(`${path}.json`, `${JSON.stringify(truth, undefined, 2)}\n`);
+  writeFileSync(path + SUFFIX, brotliCompressSync(text, COMPRESSION));
+};
+
+export type Scores = ReadonlyMap<string, Score>;
+
+export const readAcceptedScores = (): Scores => {
+  const [, ...rows] = readFileSync(SCORES_FILE, 'utf8')
+    .trim()
+    .split('\n')
+    .map((line) => line.split('\t'));
+  return new Map(
+    rows.map(([name = '', ...cells]) => [
+      name,
+      Object.fromEntries(FIGURES.map((figure, at) => [figure, Number(cells[at])])) as Score,
+    ]),
+  );
+};
+
+export const writeAcceptedScores = (scores: Scores): void => {
+  const rows = [...scores].map(([name, score]) =>
+    [name, ...FIGURES.map((figure) => score[figure])].join('\t'),
+  );
+  writeFileSync(SCORES_FILE, [['trace', ...FIGURES].join('\t'), ...rows.toSorted(), ''].join('\n'));
+};

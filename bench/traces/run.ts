@@ -1,0 +1,60 @@
+/** `npm run score`: replays the traces, and fails if one has become worse. See README.md in this folder. */
+import { readArguments, refuse } from './command-line.ts';
+import { isSetAside, readAcceptedScores, readTrace, traceNames, writeAcceptedScores } from './files.ts';
+import { type Result, regressionsOf, storyLines, sumRow, TITLE_ROW, totalRows } from './report.ts';
+import { scoreOf, secondsOf } from './score.ts';
+
+const storedNames = traceNames();
+const { flags, names } = readArguments(
+  'usage: npm run score -- [NAME…] [--story] [--accept]',
+  ['story', 'accept'],
+  storedNames,
+);
+if (storedNames.length === 0) refuse('There are no traces. Record some with: npm run trace', 66);
+
+const readOrRefuse = (name: string) => {
+  try {
+    return readTrace(name);
+  } catch (error) {
+    return refuse(`${name}: ${(error as Error).message}`, 65);
+  }
+};
+
+/** Prints the result, unless the trace is set aside and was not asked for by its name. */
+const scoreTrace = (name: string): Result => {
+  const trace = readOrRefuse(name);
+  const { timeline, truth } = trace;
+  const seconds = secondsOf(trace);
+  const result = { name, score: scoreOf(seconds, timeline), isIncident: truth.causes.length > 0 };
+  if (isSetAside(name) && !names.includes(name)) return result;
+  console.log(sumRow(name, [result]));
+  if (flags.has('story'))
+    console.log(
+      [`${truth.right} (load ${timeline.load} for each core)`, ...storyLines(seconds, timeline), ''].join(
+        '\n',
+      ),
+    );
+  return result;
+};
+
+console.log(TITLE_ROW);
+const results = (names.length > 0 ? names : storedNames).map(scoreTrace);
+const groups = Map.groupBy(results, ({ name }) => (isSetAside(name) ? 'set aside' : 'for tuning'));
+for (const [title, group] of groups) console.log(`\n${totalRows(title, group)}`);
+
+const accepted = readAcceptedScores();
+const problems = [
+  ...results.flatMap((result) => regressionsOf(result, accepted.get(result.name))),
+  ...[...accepted.keys()].flatMap((name) =>
+    storedNames.includes(name) ? [] : `The trace ${name} is missing.`,
+  ),
+];
+if (flags.has('accept')) {
+  const keptScores = [...accepted].filter(([name]) => storedNames.includes(name));
+  writeAcceptedScores(new Map([...keptScores, ...results.map(({ name, score }) => [name, score] as const)]));
+} else if (problems.length > 0) {
+  console.error(
+    `\n${problems.join('\n')}\nRead a trace with --story NAME. If the change is right, run this again with --accept.`,
+  );
+  process.exitCode = 1;
+}

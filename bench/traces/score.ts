@@ -1,0 +1,138 @@
+/** Compares each second of a replay with what really happened. README.md in this folder defines the figures. Pure. */
+
+import type { Cluster, Headline, Verdict } from '../../src/model/cluster.ts';
+import { type Finding, hasOnlyAnomaly, type Subject, subjectShortName } from '../../src/model/finding.ts';
+import { serviceByName } from '../../src/model/topology/graph.ts';
+import { systemdName } from '../../src/model/topology/service-units.ts';
+import { withoutNumbers } from '../faults/course.ts';
+import type { Timeline, Trace, Truth } from './format.ts';
+import { replay } from './replay.ts';
+
+/** The user counts as failing between two failed attempts that are each at most this far away. */
+const FAILURE_REACH_MS = 5000;
+/** After the repair and the user's last failure, the console has this long to end its alarm. */
+const ALL_CLEAR_MS = 10_000;
+
+export const FIGURES = ['falseCalm', 'falseAlarm', 'wrongCause', 'untilRightCause', 'headlines'] as const;
+/** All figures but `headlines` are seconds. Lower is better. */
+export type Score = Readonly<Record<(typeof FIGURES)[number], number>>;
+
+/** What the console showed at one second, and how that is judged. */
+export type Second = {
+  readonly atMs: number;
+  readonly headline: Headline;
+  readonly isHealthy: boolean;
+  readonly userFails: boolean;
+  readonly isFalseCalm: boolean;
+  readonly isFalseAlarm: boolean;
+  readonly cause: 'right' | 'wrong' | 'none';
+};
+
+const failsAt = ({ attempts }: Timeline, atMs: number): boolean => {
+  const hasFailure = (fromMs: number, toMs: number): boolean =>
+    attempts.some((one) => !one.hasWorked && one.toMs >= fromMs && one.fromMs <= toMs);
+  return hasFailure(atMs - FAILURE_REACH_MS, atMs) && hasFailure(atMs, atMs + FAILURE_REACH_MS);
+};
+
+/** `place` is `UNIT`, `UNIT:NODE,…` or `:NODE,…`. A unit has no suffix, and may end in `*`. */
+const isAtPlace = (subject: Subject, place: string, { topology }: Cluster): boolean => {
+  const [pattern = '', nodes] = place.split(':');
+  if (nodes !== undefined && 'node' in subject && !nodes.split(',').includes(subject.node)) return false;
+  if (subject.kind === 'node') return pattern === '';
+  const name = subjectShortName(subject);
+  const unit = systemdName(serviceByName(topology, name)?.unit ?? name).replace(/\.service$/u, '');
+  return [name, unit].some((one) =>
+    pattern.endsWith('*') ? one.startsWith(pattern.slice(0, -1)) : one === pattern,
+  );
+};
+
+const isAbout = (finding: Finding | undefined, places: readonly string[], cluster: Cluster): boolean =>
+  finding?.subjects.some((subject) => places.some((place) => isAtPlace(subject, place, cluster))) === true;
+
+/** The finding in the first line below the headline, or else that of the headline itself. */
+const leadingFinding = ({ headline, findings }: Cluster): Finding | undefined =>
+  findings.find(({ id }) => id === headline.causes?.[0]?.id) ?? findings[0];
+
+const judgeCause = (
+  cluster: Cluster,
+  { causes, distractions, evidence }: Truth,
+  userFails: boolean,
+): Second['cause'] => {
+  const finding = leadingFinding(cluster);
+  if (finding === undefined || finding.role === 'notice' || ['starting', 'unknown'].includes(finding.verdict))
+    return 'none';
+  const { summary, why, log } = finding;
+  const quotesEvidence =
+    evidence !== undefined && new RegExp(evidence, 'i').test([summary, why, log].join('\n'));
+  if (isAbout(finding, causes, cluster) || quotesEvidence) return 'right';
+  const isBlamed = finding.role === 'cause' && cluster.headline.causeLabel !== 'symptom';
+  return isBlamed && (userFails || !isAbout(finding, distractions, cluster)) ? 'wrong' : 'none';
+};
+
+/** The verdicts that nothing justifies at this time. */
+const unjustifiedVerdicts = (timeline: Timeline, atMs: number): readonly Verdict[] => {
+  const { event, repair, attempts } = timeline;
+  const isWithin = (fromMs = Infinity, toMs = 0): boolean => atMs >= fromMs && atMs <= toMs + ALL_CLEAR_MS;
+  if (attempts.some(({ hasWorked, fromMs, toMs }) => !hasWorked && isWithin(fromMs, toMs))) return [];
+  if (isWithin(event?.fromMs, (repair ?? event)?.toMs)) return repair ? [] : ['down', 'blocked'];
+  // Before the first attempt, the hosts may still be powered off.
+  return atMs < (attempts[0]?.fromMs ?? 0) ? [] : ['down', 'blocked', 'degraded'];
+};
+
+/** Judges what the console shows at `atMs`. */
+export const judge = (
+  cluster: Cluster,
+  atMs: number,
+  { truth, timeline }: Omit<Trace, 'entries'>,
+): Second => {
+  const { headline, findings } = cluster;
+  const isHealthy = headline.verdict === 'ok' && !hasOnlyAnomaly(findings);
+  const userFails = failsAt(timeline, atMs);
+  const hasFaultBegun = truth.causes.length > 0 && atMs >= (timeline.event?.fromMs ?? 0);
+  return {
+    atMs,
+    headline,
+    isHealthy,
+    userFails,
+    isFalseCalm: userFails && (isHealthy || /no user impact/iu.test(headline.users ?? '')),
+    isFalseAlarm:
+      unjustifiedVerdicts(timeline, atMs).includes(headline.verdict) &&
+      !isAbout(leadingFinding(cluster), truth.distractions, cluster),
+    cause: hasFaultBegun ? judgeCause(cluster, truth, userFails) : 'none',
+  };
+};
+
+/** Replays the trace, and judges the latest evaluation once for each second. */
+export const secondsOf = (trace: Trace): readonly Second[] => {
+  const seconds: Second[] = [];
+  let shown: Cluster | undefined;
+  for (const { cluster } of replay(trace.entries)) {
+    shown ??= cluster;
+    for (let atMs = Math.ceil(shown.atMs / 1000) * 1000; atMs < cluster.atMs; atMs += 1000)
+      seconds.push(judge(shown, atMs, trace));
+    shown = cluster;
+  }
+  return seconds;
+};
+
+/** Counts the headlines from `fromMs` on, apart from "healthy" and those of a console that is still starting. */
+const countHeadlines = (seconds: readonly Second[], fromMs: number): number => {
+  const readyMs = seconds.find(({ headline }) => headline.verdict !== 'unknown')?.atMs ?? 0;
+  const sentences = seconds
+    .filter(({ atMs }) => atMs >= Math.max(fromMs, readyMs))
+    .map(({ isHealthy, headline }) => (isHealthy ? '' : withoutNumbers(headline.sentence)));
+  return sentences.filter((sentence, index) => sentence !== '' && sentence !== sentences[index - 1]).length;
+};
+
+export const scoreOf = (seconds: readonly Second[], { event, repair }: Timeline): Score => {
+  const fromMs = event?.fromMs ?? 0;
+  const duringFault = seconds.filter(({ atMs }) => atMs >= fromMs && atMs < (repair?.fromMs ?? 0));
+  const firstRight = duringFault.findIndex(({ cause }) => cause === 'right');
+  return {
+    falseCalm: seconds.filter(({ isFalseCalm }) => isFalseCalm).length,
+    falseAlarm: seconds.filter(({ isFalseAlarm }) => isFalseAlarm).length,
+    wrongCause: seconds.filter(({ cause }) => cause === 'wrong').length,
+    untilRightCause: firstRight < 0 ? duringFault.length : firstRight,
+    headlines: countHeadlines(seconds, fromMs),
+  };
+};
