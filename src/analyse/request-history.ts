@@ -474,6 +474,7 @@ export const trafficOf = (history: RequestHistory, nowMs: number): Omit<UnitTraf
   return {
     atMs: nowMs,
     perSecond: Number(perSecond.toPrecision(2)),
+    quietMs: knownUntilMs - (history.recent.at(-1)?.atMs ?? 0),
     failedShare: shareOf(latest, hasFailed),
     errorShare: shareOf(latest, isError),
     p95Ms: p95Of(latest),

@@ -51,6 +51,8 @@ const unitTrafficSchema = z.object({
   atMs: z.number(),
   /** The average of the last 30 s. */
   perSecond: z.number(),
+  /** For how long no request has been logged, ms. Older recordings lack this. */
+  quietMs: z.number().optional(),
   /** The share of the latest requests that have failed, from 0 to 1. */
   failedShare: z.number(),
   /** The same share without the requests that were only slow. Older recordings lack this and the next two fields. */

@@ -6,6 +6,7 @@
 
 import { loggedBackends } from '../../diagnose/signals/log-errors.ts';
 import type { Pool, PoolServer } from '../../model/backends.ts';
+import { serversOf } from '../../model/checks/kinds.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { instanceAt, isNodeUnreachable, membersOf, nodeByName } from '../../model/lookup.ts';
@@ -85,13 +86,26 @@ const serverMatcher = (cluster: Cluster, balancer: Balancer, instance: InstanceS
     server.ports.some((port) => ports.includes(port)) && server.hosts.some(isOnNode);
 };
 
+const isDrainedOnStatsPage = (
+  { facts }: Cluster,
+  { instance }: Balancer,
+  pool: Pool,
+  server: PoolServer,
+): boolean =>
+  instance.checks
+    .flatMap(({ id }) => serversOf(facts.checks.get(id)?.last?.response) ?? [])
+    .some(
+      ({ backend, name, state }) =>
+        backend === pool.name && name === server.name && /^(?:DRAIN|MAINT|NOLB)/u.test(state),
+    );
+
 const stateOf = (
   cluster: Cluster,
   balancer: Balancer,
   pool: Pool,
   server: PoolServer,
 ): PoolMembership['state'] => {
-  if (server.isDisabled) return 'drained';
+  if (server.isDisabled || isDrainedOnStatsPage(cluster, balancer, pool, server)) return 'drained';
   const backends = balancer.service.logsBackends ? loggedBackends(cluster, balancer.instance) : [];
   if (backends === undefined) return 'unread';
   const unusable = backends

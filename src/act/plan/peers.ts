@@ -3,6 +3,7 @@
  * may be drained, serve other sites, or be another shard with other data. Pure.
  */
 
+import { INTERVAL_MS } from '../../analyse/request-history.ts';
 import { canTakeOver } from '../../diagnose/health/serving.ts';
 import { appliesTo } from '../../model/checks/kinds.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
@@ -13,6 +14,7 @@ import { type Safety, safe, unproved } from '../../model/planned-change.ts';
 import { portsOf, serviceByName } from '../../model/topology/graph.ts';
 import { hasUnit } from '../../model/topology/service-units.ts';
 import type { Service } from '../../model/topology.ts';
+import type { UnitTraffic } from '../../model/traffic.ts';
 import { type PoolMembership, poolMemberships, unreadBalancer, withLocalProxies } from './balancers.ts';
 
 /** An instance that would be interrupted, and the other instances of its service that keep running. */
@@ -25,11 +27,19 @@ export type Takeover = {
   readonly repairedBefore: ReadonlySet<InstanceId>;
 };
 
-/** From this many requests a second on, a server that gets none of them is not merely unlucky. */
-const STEADY_RATE = 1;
+/** A server counts as unused if it has missed this many requests of a steady flow, in more than one reading. */
+const UNUSED = { requests: 12, perSecond: 1, quietMs: 1.5 * INTERVAL_MS };
 
-const requestRate = ({ facts }: Cluster, { node, unit }: InstanceState): number | undefined =>
-  facts.traffic.get(node)?.find((traffic) => traffic.unit === unit?.unit && !traffic.isIncomplete)?.perSecond;
+const trafficAt = ({ facts }: Cluster, { node, unit }: InstanceState): UnitTraffic | undefined =>
+  facts.traffic.get(node)?.find((traffic) => traffic.unit === unit?.unit && !traffic.isIncomplete);
+
+/** Whether the peer's requests have stopped. That proves nothing if the instance's own log is quiet too. */
+const getsNoRequests = (peer: UnitTraffic | undefined, own: UnitTraffic | undefined): boolean => {
+  const quietMs = peer?.quietMs ?? 0;
+  if (peer === undefined || quietMs < UNUSED.quietMs || (own?.quietMs ?? 0) >= UNUSED.quietMs) return false;
+  const { perSecond } = own ?? peer.silence ?? peer;
+  return perSecond >= UNUSED.perSecond && (perSecond * quietMs) / 1000 >= UNUSED.requests;
+};
 
 /** Says why the balancer of the pool `own` would not turn to the peer; undefined if it would. */
 const poolObstacle = (
@@ -47,7 +57,7 @@ const poolObstacle = (
   if (peer.raft !== undefined || repairedBefore.has(peer.id)) return undefined;
   if (state === 'down') return `${pool} has marked ${peer.node} as down`;
   // Not every way to drain a server is logged: a weight of 0 is not.
-  const isUnused = requestRate(cluster, front) === 0 && (requestRate(cluster, own.front) ?? 0) >= STEADY_RATE;
+  const isUnused = getsNoRequests(trafficAt(cluster, front), trafficAt(cluster, own.front));
   return state === 'in-use' && isUnused ? `${pool} sends no requests to ${peer.node}` : undefined;
 };
 

@@ -229,6 +229,10 @@ const MAX_NAMED_LABELS = 3;
 
 const SERVERS_KEPT = 100;
 
+/** HAProxy sends no new clients to a server of weight 0, but still calls it UP, and logs nothing about it. */
+const effectiveState = (status: string, weight: string | undefined): string =>
+  weight === '0' && /^(?:UP|no check)/u.test(status) ? 'DRAIN' : status;
+
 /**
  * The servers of a load balancer. In its table, a row has one server's name (`svname`) and its state as the value, and
  * the rows FRONTEND and BACKEND are totals. In its metrics, the value counts the servers in the labelled `state`.
@@ -237,7 +241,7 @@ const serversIn = (text: string, { by, servers }: SamplesRule): readonly Backend
   [...(servers === undefined ? [] : samplesOf(text, servers))].flatMap(({ labels, value }) => {
     const name = labels.get('svname');
     const isCount = /^\d{1,9}$/u.test(value);
-    const state = isCount ? labels.get('state') : value;
+    const state = isCount ? labels.get('state') : effectiveState(value, labels.get('weight'));
     if (!state || value === '0' || name === 'FRONTEND' || name === 'BACKEND') return [];
     return {
       backend: sanitiseLine(labels.get(by) ?? '', NAME_CHARS),

@@ -81,12 +81,11 @@ it('the fix starts a stopped balancer, and leaves a failed job and an unrelated 
   expect(await sh('node03', 'cat /run/charged; systemctl is-active supervisor')).toBe('once\ninactive');
 });
 
-it('a peer counts only while HAProxy uses it', async () => {
+it.each(['state drain', 'weight 0'])('a peer does not count once HAProxy has set its %s', async (setting) => {
   const operator = operatorWithoutConfig();
   const { stdout } = await operator.run('restart', 'nginx@node01', '--dry-run');
   expect(unwrapText(stdout)).toContain('both are behind haproxy on node01');
-  const drain =
-    's.connect("/run/haproxy/admin.sock"); s.send(b"set server web/node02 state drain\\n"); s.recv(99)';
+  const drain = `s.connect("/run/haproxy/admin.sock"); s.send(b"set server web/node02 ${setting}\\n"); s.recv(99)`;
   await onHost('node01', 'python3', '-c', `import socket; s = socket.socket(socket.AF_UNIX); ${drain}`);
   expect(await refusedPlan(operator, 'restart', 'nginx@node01')).toContain('has taken node02 out of service');
 });

@@ -19,11 +19,19 @@ const BOTH = serversWith();
 const ALL_UP = loggedServers('node01');
 const DRAINED = loggedServers('node01', { node02: 'maintenance' });
 
-const rate = (node: string, perSecond: number): Observation => ({
+const rate = (node: string, perSecond: number, quietMs = perSecond > 0 ? 0 : 30_000): Observation => ({
   kind: 'traffic',
   node,
   response: [
-    { unit: 'app.service', atMs: START_MS, perSecond, failedShare: 0, failures: [], workingPaths: [] },
+    {
+      unit: 'app.service',
+      atMs: START_MS,
+      perSecond,
+      quietMs,
+      failedShare: 0,
+      failures: [],
+      workingPaths: [],
+    },
   ],
 });
 
@@ -92,6 +100,10 @@ describe('behind a load balancer', () => {
     ['fails the check of the balancer', [BOTH, loggedServers('node01', { node02: 'down' })], /^unproved: .*as down/u],
     ['listens on another port than the server', [serversWith({ ports: [81] }), ALL_UP], /^unproved: .*has no server on node02/u],
     ['gets none of the requests', [BOTH, ALL_UP, rate('node01', 4), rate('node02', 0)], /^unproved: .*sends no requests/u],
+    ['has had no request for ten seconds', [BOTH, ALL_UP, rate('node01', 4), rate('node02', 2, 10_000)], /sends no requests/u],
+    ['has fallen quiet, while the target has no log', [BOTH, ALL_UP, rate('node02', 2, 10_000)], /sends no requests/u],
+    ['has fallen quiet along with the target', [BOTH, ALL_UP, rate('node01', 2, 10_000), rate('node02', 2, 10_000)], /^safe/u],
+    ['has missed a rare request', [BOTH, ALL_UP, rate('node01', 0.03), rate('node02', 0, 600_000)], /^safe/u],
     ['has an unread state', [BOTH], /^unproved: .*could not be read/u],
     ['may be the drained server of an unread configuration', [DRAINED], /^unproved: it is not known which servers/u],
   ])('the reason tells of a peer that %s', (_, observations, expected) => {

@@ -141,6 +141,19 @@ describe('readReply', () => {
     expect(readReply(spec, reply(rows.join('\n'))).response.json).toEqual({ [statusField.name]: 'UP' });
   });
 
+  it('counts a server of weight 0 as drained, although HAProxy calls it UP', () => {
+    const samples = {
+      name: 'status{svname="BACKEND"}',
+      by: 'pxname',
+      equals: 'UP',
+      message: 'no',
+      servers: 'status',
+    };
+    const table = '# pxname,svname,status,weight,\nweb,w1,UP,0,\nweb,w2,UP,1,\nweb,BACKEND,UP,1,\n';
+    const { response } = readReply(jsonSpec({ json: false, samples, fields: [] }), reply(table));
+    expect(response.servers?.map(({ state }) => state)).toEqual(['DRAIN', 'UP']);
+  });
+
   it('says which status was expected when it is not 200', () => {
     expect(readReply(jsonSpec({ status: [204] }), reply('')).failure?.detail).toBe('200 OK, expected 204');
     expect(readReply(jsonSpec({ status: [503] }), reply('{}', { status: 503 })).failure).toBeUndefined();
