@@ -81,7 +81,9 @@ describe.skipIf(skipReason !== undefined)('a systemd user service of the ssh acc
     await systemctl('kill', '--signal=KILL', 'sync.service');
     await expect.poll(() => systemctl('is-active', 'sync.service')).toBe('failed');
     expect((await cluster.run('status')).stdout).toContain(`failed, ${KILLED}`);
-    const result = await cluster.run('restart', 'sync@node01', '--yes');
+    // Without a port and without Restart=, the unit may be a job.
+    expect(await cluster.run('restart', 'sync@node01', '--yes')).toMatchObject({ exitCode: 77 });
+    const result = await cluster.run('restart', 'sync@node01', '--yes', '--confirm', 'sync');
     expect(result).toMatchObject({ exitCode: 0 });
     expect(await systemctl('is-active', 'sync.service')).toBe('active');
     const [intent] = await cluster.audit();

@@ -18,6 +18,7 @@ import type { UnitName } from '../../model/topology.ts';
 import { isStepFor, outageCauses, outageUnitsOn } from './fix-scope.ts';
 import { hazardsOf } from './hazards.ts';
 import { oneShotHazards, oneShotRuns, oneShotSafety } from './one-shots.ts';
+import { startHazards } from './start-hazards.ts';
 import { actionsFor, plannedSteps, runGuard } from './steps.ts';
 
 /** Returns the repair steps that have an action to run. Last resorts are only guesses, and are left out. */
@@ -62,10 +63,12 @@ const withoutRerunOfSteps = (cluster: Cluster, action: ActionRequest): ActionReq
   return refusals.length + oneShotHazards(changeSet).length === 0 ? start : action;
 };
 
-/** Whether the action reruns a boot step or a job without a reason why that is safe. */
-export const repeatsUnknownCommand = (cluster: Cluster, action: ActionRequest): boolean =>
-  action.verb === 'rerun' &&
-  oneShotHazards(runGuard(cluster, withoutRerunOfSteps(cluster, action)).changeSet).length > 0;
+/** Whether the action starts a boot step, a job or a service whose start may do harm. */
+export const hasUnsafeStart = (cluster: Cluster, action: ActionRequest): boolean => {
+  if (action.verb === 'bring-up') return false;
+  const { changeSet } = runGuard(cluster, withoutRerunOfSteps(cluster, action));
+  return oneShotHazards(changeSet).length + startHazards(changeSet).length > 0;
+};
 
 /** Yields the recommended actions for the `causes` of the outage, in order. A bring-up is not limited to them yet. */
 export const fixActions = (cluster: Cluster, causes = outageCauses(cluster)): Iterable<ActionRequest> =>

@@ -157,12 +157,6 @@ const sharedDirectoryRule: Rule = (_, context) => {
     .map((unit) => ['hazard', `${unitLabel(unit)} loses the RuntimeDirectory= that it shares with ${name}`]);
 };
 
-/** Only root can see these files. Many packages set `PrivateTmp=`, so a hazard would be accepted out of habit. */
-const privateTmpRule: Rule = (_, { name, settings }) =>
-  settings?.isActive && !isOneshot(settings)
-    ? [['effect', `${name} loses any files in its own /tmp and /var/tmp (PrivateTmp=)`]]
-    : [];
-
 const STARTS = ['start', 'restart'] as const;
 const STOPS = ['stop', 'kill'] as const;
 
@@ -173,7 +167,6 @@ const RULES: readonly (readonly [setting: SettingName, jobTypes: readonly JobTyp
   ['StartLimitAction', [...STARTS, 'kill'], nodeActionRule('StartLimitAction', 'starts too often')],
   ['JobTimeoutAction', [...STARTS, 'stop', 'reload'], nodeActionRule('JobTimeoutAction', 'takes too long')],
   ['OnFailure', [...STARTS, ...STOPS, 'reload'], handlerRule('OnFailure', 'fails', ['kill'])],
-  ['PrivateTmp', ['restart', ...STOPS], privateTmpRule],
   ['OnSuccess', [...STARTS, ...STOPS], handlerRule('OnSuccess', 'ends', ['stop', 'restart'])],
   ['RefuseManualStart', STARTS, manualRefusalRule('RefuseManualStart')],
   ['RefuseManualStop', ['stop', 'restart'], manualRefusalRule('RefuseManualStop')],

@@ -7,10 +7,11 @@ import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import { instanceSubject } from '../../model/finding.ts';
 import { membersOf } from '../../model/lookup.ts';
 import { maintenanceFor } from '../../model/maintenance-windows.ts';
-import type { UnitFacts, UnitSettings } from '../../model/observation.ts';
+import type { UnitSettings } from '../../model/observation.ts';
 import { changesOfKind, startedUnits, type UnitChange } from '../../model/planned-change.ts';
 import { portsOf, serviceByName, serviceByUnit } from '../../model/topology/graph.ts';
 import { isDatabase } from '../../model/topology/replication.ts';
+import { hasUnit } from '../../model/topology/service-units.ts';
 import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
 import type { Service } from '../../model/topology.ts';
 import { isInactive, isUp, unitIn } from '../../model/unit-state.ts';
@@ -61,13 +62,13 @@ const untriedFileHazard = (cluster: Cluster, instance: InstanceState): string | 
 };
 
 /**
- * Whether a local program without a port has ended, and systemd was not told to repeat it. However it ended, nothing
- * distinguishes it from a job that has done all or half of its work.
+ * Whether a local program without a port has ended, and systemd was not told to repeat it. However it ended, only a
+ * copy that keeps running distinguishes it from a job that has done all or half of its work.
  */
-const mayBeEndedJob = (service: Service, unit: UnitFacts, settings: UnitSettings): boolean =>
+const mayBeEndedJob = ({ facts }: Cluster, service: Service, settings: UnitSettings): boolean =>
   settings.isLocalWithoutRestart === true &&
-  !isUp(unit) &&
-  service.ports.length + portsOf(service).length === 0;
+  service.ports.length + portsOf(service).length === 0 &&
+  !facts.units.values().some(({ units }) => units.some((one) => hasUnit(service, one.unit) && isUp(one)));
 
 /** Says why the start of a service is as unknown as that of a one-shot unit; undefined if it is an ordinary start. */
 const unknownCommandText = (input: ChangeSet, { unit: name, origin }: UnitChange): string | undefined => {
@@ -78,7 +79,7 @@ const unknownCommandText = (input: ChangeSet, { unit: name, origin }: UnitChange
   if (service.safeToRepeat || origin === 'reboot' || isOneShotUnit(input, name)) return undefined;
   // These may discard what the last run has left, as `docker rm` does.
   if (settings.hasSetupCommands) return 'starts with set-up commands that are not known to be safe to repeat';
-  return mayBeEndedJob(service, unit, settings)
+  return mayBeEndedJob(input.cluster, service, settings)
     ? 'may be a job that must not run twice: it has no known port and no Restart='
     : undefined;
 };

@@ -34,7 +34,7 @@ import type { ActionDialog, AppState } from '../../state/state.ts';
 import { bootTone } from '../first-boot/boot-labels.ts';
 import { commandEntries, type Detail, type Entry, labelledEntries, optionalEntry } from './entry.ts';
 import { oneShotEntries } from './one-shot-entries.ts';
-import { propagationEntries } from './propagation-entries.ts';
+import { privateTmpEntries, propagationEntries } from './propagation-entries.ts';
 import { leftOutEntries, orderEntries, paceEntries, selectedStepEntries } from './rollout-entries.ts';
 
 type PlanDialog = Pick<ActionDialog, 'plan' | 'targetNote' | 'recent' | 'update' | 'selectedStep'>;
@@ -316,6 +316,7 @@ export const planEntries = (dialog: PlanDialog, state: AppState, detail: Detail)
     ...optionalEntry('safer', plan.verb === 'fix' ? undefined : saferAlternative, 'degraded'),
     ...propagationEntries(plan, state.topology, detail),
     ...labelledEntries('also', [...new Set(plans.flatMap(({ effects = [] }) => effects))], 'degraded'),
+    ...privateTmpEntries(plans, cluster),
     ...(singlePlan ? leftDownEntries(singlePlan) : paceEntries(plan, detail)),
     ...(singlePlan && (!isBrief || targetNote !== undefined)
       ? [currentStateEntry(singlePlan, targetNote, state)]

@@ -7,7 +7,7 @@
  */
 
 import { Box, Spacer } from 'ink';
-import { repeatsUnknownCommand } from '../../act/plan/fix-steps.ts';
+import { hasUnsafeStart } from '../../act/plan/fix-steps.ts';
 import { noKnownStepText } from '../../diagnose/clues/clues.ts';
 import type { NextStep } from '../../diagnose/steps/proposal.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
@@ -99,10 +99,9 @@ export const NextSteps = () => {
   const textOf = (step: NextStep): string => {
     const { message, why, action, retry, expectedMs, manualTarget, isWait } = step;
     // Without its reason, a refused step would read as advice to do it by hand.
-    if (step.isRefused) return `do not ${message} yet: ${why}`;
+    if (step.isRefused) return `${message} (held back: ${why})`;
     if (retry !== undefined) return `${message}: ${why}`;
-    if (action && repeatsUnknownCommand(displayedCluster(state), action))
-      return `${message} (not known to be safe)`;
+    if (action && hasUnsafeStart(displayedCluster(state), action)) return `${message} (not known to be safe)`;
     if (action !== undefined) return expectedMs ? `${message} (about ${spanText(expectedMs)})` : message;
     return manualTarget || isWait ? message : `${message} (manual)`;
   };

@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest';
 import { confirmDialog } from '../../e2e/confirm.ts';
 import { KILLED, pattern, RECOVERED_IN, restartTitle } from '../../helpers/screen-text.ts';
-import { operatorWithServices, pressAndConfirm, sh, unitProperty, waitForStatusHeadline } from '../hosts.ts';
+import { operatorWithServices, sh, unitProperty, unwrapText, waitForStatusHeadline } from '../hosts.ts';
 
 const NODE = 'node02';
 const invocationIdOf = (id: number): Promise<string> => unitProperty(NODE, `worker@${id}`, 'InvocationID');
@@ -80,7 +80,12 @@ X`,
 
     await asAccount('systemctl --user kill --signal=KILL sync');
     await session.until(pattern`failed, ${KILLED}`);
-    const dialog = await pressAndConfirm(session, 'r', restartTitle('sync', NODE));
+    await session.press('r');
+    // Without a port and without Restart=, the unit may be a job.
+    const dialog = unwrapText(await session.until(/Type sync.*after the name/su));
+    expect(dialog).toContain(restartTitle('sync', NODE));
+    await session.press(...'sync');
+    await confirmDialog(session);
     expect(dialog).toMatch(/XDG_RUNTIME_DIR=\/run\/user\/\d+\S* systemctl --user restart -- sync\.service/u);
     await session.until(pattern`${RECOVERED_IN}`);
     expect(await asAccount('systemctl --user is-active sync')).toBe('active');

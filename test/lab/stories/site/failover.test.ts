@@ -31,7 +31,7 @@ it('refuses to start the former primary with --yes, and reports two primaries as
   await session.until(/has lost its primary on node03/u);
   await onHost('node02', 'pg_ctlcluster', '15', 'main', 'promote');
   await session.until(/PostgreSQL is down on node03/u);
-  await session.until(/do not restart postgresql on node03 yet: .*was a primary/u);
+  await session.until(/start postgresql on node03 \(held back: .*was a primary/u);
   await session.press('F');
   await session.until(/needs your decision: postgresql on node03 was a primary/u);
   await session.press('esc', ...paletteKeys('start postgresql node03'));

@@ -246,11 +246,3 @@ describe('the commands of a unit', () => {
     expect((await read(...lines))?.hasSetupCommands).toBe(expected);
   });
 });
-
-it('says that a restart erases the private temporary folders, unlike a reload', async () => {
-  const settings = { 'db.service': 'PrivateTmp=yes' };
-  expect((await planOnDb('restart', settings)).effects).toEqual([
-    expect.stringContaining('/var/tmp (PrivateTmp=)'),
-  ]);
-  expect((await planOnDb('reload', settings)).effects ?? []).toEqual([]);
-});

@@ -1,7 +1,7 @@
 /** Tests the starts that need the name, because they do more than restore the state before a failure. */
 
 import { describe, expect, it } from 'vitest';
-import { hasProvedStep } from '../../../../src/act/plan/fix-steps.ts';
+import { hasProvedStep, hasUnsafeStart } from '../../../../src/act/plan/fix-steps.ts';
 import { FAILED, planOn, type Setup, STOPPED, settingsOf, smallCluster } from './small-cluster.ts';
 
 const HAS_RUN = { inactiveExitMs: 1000, activeEnterMs: 2000, activeExitMs: 590_000 };
@@ -35,6 +35,13 @@ describe('the start of a service that a person has stopped', () => {
       expect(hasProvedStep(clusterWith(ran(command)))).toMatch(/mara stopped app on node01 with sudo/u);
     },
   );
+
+  it('is marked as unsafe among the next steps, unlike the start after a crash', () => {
+    const start = { verb: 'start', target: { kind: 'instance', service: 'app', node: 'node01' } } as const;
+    expect([ran('systemctl stop app'), {}].map((setup) => hasUnsafeStart(clusterWith(setup), start))).toEqual(
+      [true, false],
+    );
+  });
 
   it.each<[string, Setup]>([
     ['another unit was stopped', ran('systemctl stop apparmor')],
@@ -104,6 +111,10 @@ describe('the start of a local program without Restart=', () => {
     expect(hazardsOfStart({ settings, units: { 'app@node01': unit } })).toEqual([
       expect.stringContaining('may be a job'),
     ]);
+  });
+
+  it('has no hazard if it keeps running on another node', () => {
+    expect(hazardsOfStart({ settings, nodes: 2 })).toEqual([]);
   });
 
   it('has no hazard if it is a server', () => {
