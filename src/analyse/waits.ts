@@ -121,7 +121,7 @@ export const newWaitHistory = (): WaitHistory => ({
   latest: NO_WAITS,
 });
 
-/** Whether the minimum time between two readings has passed. Earlier readings, which only a trace has, are ignored. */
+/** Whether the minimum time between two readings has passed. Earlier readings, such as those of a trace, are ignored. */
 export const needsSockets = (
   { flows, connectionCount, readMs }: WaitHistory,
   nowMs: number,

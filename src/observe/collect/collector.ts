@@ -102,7 +102,7 @@ export type CollectorRun = CollectorContext &
     readonly shell: NodeShell;
     /** Passes a measurement to the analysis, which compares it with the node's past. Returns the latest results. */
     readonly analyse: (measurement: Measurement) => AnalysisResults;
-    /** That past, which a collector consults only to decide what it reads, and how often. */
+    /** The node's past. A collector consults it only to decide what it reads, and how often. */
     readonly analysis: NodeAnalysis;
     /** What the newest evaluation wants to know about the node; undefined before the first. */
     readonly focus: Focus | undefined;

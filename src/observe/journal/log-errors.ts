@@ -197,6 +197,7 @@ export const logErrorsCollector = defineCollector({
     if (Math.abs(skewMs - state.skewMs) > SKEW_TOLERANCE_MS) state.skewMs = skewMs;
     const atMs = clock.now();
     await readMissingHistories(run, query, units, atMs + state.skewMs);
+    if (shell.signal.aborted) return undefined;
     shell.reportBlindSpot(currentBlindSpot(run, state));
     return analyse({ kind: 'logs-read', atMs, skewMs: state.skewMs }).logErrors;
   },

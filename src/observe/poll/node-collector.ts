@@ -143,7 +143,7 @@ export const createNodeCollector = (
     return { ok: true, snapshot: withDetails(snapshot) };
   };
 
-  const currentKnowledge = () => {
+  const latestNodeState = () => {
     const evaluation = cluster();
     return {
       cluster: evaluation,
@@ -154,7 +154,7 @@ export const createNodeCollector = (
   };
   const analyse: CollectorRun['analyse'] = (measurement) => {
     trace({ kind: 'measured', node: node.name, measurement });
-    return addMeasurement(analysis, measurement, { ...currentKnowledge(), isOnce: context.isOnce });
+    return addMeasurement(analysis, measurement, { ...latestNodeState(), isOnce: context.isOnce });
   };
   const sharedContext = { ...context, analysis, analyse };
 
@@ -169,15 +169,15 @@ export const createNodeCollector = (
     const collect = async (signal: AbortSignal, request?: CollectRequest): Promise<Collected | undefined> => {
       // The first snapshot matters most, so no collector may come between its commands.
       if (connection.state().state === 'up') await firstSnapshot;
-      const knowledge = currentKnowledge();
+      const nodeState = latestNodeState();
       const reports: (readonly BlindSpotReason[])[] = [];
       const shell = shellOn(
         prioritisedConnection,
         { ...limits, signal },
         blindSpot && ((report) => reports.push(report)),
       );
-      const presentUnits = expandUnitPatterns(units, knowledge.snapshot);
-      const run = { ...sharedContext, ...request, ...knowledge, shell, units: presentUnits };
+      const presentUnits = expandUnitPatterns(units, nodeState.snapshot);
+      const run = { ...sharedContext, ...request, ...nodeState, shell, units: presentUnits };
       const canRun = connection.state().state === 'up' || collector.runsDisconnected;
       const result = canRun ? await read(run, state) : undefined;
       // The node may be unable to run commands, which a ping on the bus would not show.

@@ -83,12 +83,14 @@ export const limitsCollector = defineCollector({
   maySlowDown: (_, { analysis }) => analysis.limits.last === undefined && !isTracing(),
   dueAt: ['fault'],
   limits: { maxBytes: 1024 ** 2 },
-  read: async ({ shell, clock, focus, snapshot, analysis, analyse }) => {
+  read: async ({ shell, clock, cluster, node, focus, snapshot, analysis, analyse }) => {
     const tracedUnits = isTracing() ? (snapshot?.units ?? []).filter(isUp).map(({ unit }) => unit) : [];
     const units = [...new Set([...(focus?.suspectUnits() ?? []), ...tracedUnits])];
-    if (units.length === 0 && analysis.results.limits === undefined) return undefined;
+    if (units.length === 0 && !cluster?.facts.limits.has(node.name)) return undefined;
     const measure = async () => {
       const reading = units.length > 0 ? await takeReading(shell, units) : undefined;
+      // The analysis outlasts a change of the configuration, so a cancelled run must not erase its last reading.
+      if (shell.signal.aborted) return undefined;
       return analyse({ kind: 'limits', atMs: clock.now(), reading }).limits;
     };
     const hasEarlierReading = analysis.limits.last !== undefined;

@@ -39,7 +39,7 @@ const lookUpNames = async ({ shell }: CollectorRun, hosts: readonly string[]) =>
 };
 
 /** Returns a test for the addresses that belong to no node. */
-const outsideTest = ({ cluster, addresses }: CollectorRun) => {
+const createIsOutside = ({ cluster, addresses }: CollectorRun) => {
   const knownAddresses = new Set(
     [...(cluster?.facts.processStats.values() ?? [])].flatMap((stats) => stats.addresses),
   );
@@ -61,7 +61,7 @@ const measureSockets = async (run: CollectorRun): Promise<Measurement> => {
     connections: parseConnections(
       parts.connections,
       new Set(sockets.map(({ port }) => port)),
-      outsideTest(run),
+      createIsOutside(run),
     ),
     lookups: parseLookups(parts.lookups),
   };
@@ -79,7 +79,7 @@ export const waitsCollector = defineCollector({
     if (!needsSockets(analysis.waits, clock.now(), run) && !isTracing()) return analysis.results.waits;
     const { waits } = analyse(await measureSockets(run));
     const hosts = new Set(waits?.waits.map(({ host }) => host));
-    const unnamedHosts = [...hosts.difference(analysis.waits.names)].filter(outsideTest(run));
+    const unnamedHosts = [...hosts.difference(analysis.waits.names)].filter(createIsOutside(run));
     if (unnamedHosts.length === 0) return waits;
     return analyse({ kind: 'host-names', hosts: await lookUpNames(run, unnamedHosts) }).waits;
   },
