@@ -8,7 +8,7 @@ import type { Trace, Truth } from './format.ts';
 import { truthSchema } from './format.ts';
 import { FIGURES, type Score } from './score.ts';
 
-export const TRACES_FOLDER = join(import.meta.dirname, '../../test/fixtures/traces');
+const TRACES_FOLDER = join(import.meta.dirname, '../../test/fixtures/traces');
 const SCORES_FILE = join(TRACES_FOLDER, 'scores.tsv');
 const SUFFIX = '.jsonl.br';
 

@@ -37,7 +37,7 @@ export type Entry = Shape<typeof entrySchema>;
 export const truthSchema = z.strictObject({
   cluster: z.string(),
   /** The correct diagnosis, for the reader. */
-  right: z.string(),
+  diagnosis: z.string(),
   /** The places of the fault, written as in an incident's script. There are none if nothing is broken. */
   causes: z.array(z.string()),
   distractions: z.array(z.string()),

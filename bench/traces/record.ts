@@ -7,7 +7,7 @@ import { labObstacle, runInLabs } from '../faults/labs.ts';
 import { type Setting, withRig } from '../faults/rig.ts';
 import { encodeTrace } from './codec.ts';
 import { readArguments, refuse } from './command-line.ts';
-import { traceNames, writeTrace } from './files.ts';
+import { isSetAside, traceNames, writeTrace } from './files.ts';
 import { runTracedTrial, type TracedTrial, tracedTrials } from './trials.ts';
 
 const USAGE = 'usage: npm run trace -- NAME… | --missing | --list';
@@ -21,7 +21,7 @@ const record = async (trial: TracedTrial, place: Pick<Setting, 'lab' | 'signal'>
     const timeline = await withRig(setting, (rig) => runTracedTrial(rig, trial));
     const completeLines = readFileSync(traceFile, 'utf8').split('\n').slice(0, -1);
     writeTrace(name, truth, encodeTrace(completeLines, timeline));
-    console.log(`${name}: recorded. Read it with: npm run score -- --story ${name}`);
+    console.log(`${name}: recorded${isSetAside(name) ? ', and set aside' : ''}`);
   } catch (error) {
     console.error(`${name}: not recorded: ${(error as Error).message}`);
     process.exitCode = 1;

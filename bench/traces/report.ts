@@ -7,11 +7,11 @@ const TITLES = {
   falseCalm: 'false calm',
   falseAlarm: 'false alarm',
   wrongCause: 'wrong cause',
-  untilRightCause: 'until right',
+  untilRightCause: 'time to cause',
   headlines: 'headlines',
 };
 const NAME_COLUMNS = 48;
-const CELL_COLUMNS = 13;
+const CELL_COLUMNS = 15;
 const FEW_HEADLINES = 3;
 
 export type Result = { readonly name: string; readonly score: Score; readonly isIncident: boolean };

@@ -30,7 +30,7 @@ const scoreTrace = (name: string): Result => {
   console.log(sumRow(name, [result]));
   if (flags.has('story'))
     console.log(
-      [`${truth.right} (load ${timeline.load} for each core)`, ...storyLines(seconds, timeline), ''].join(
+      [`${truth.diagnosis} (load ${timeline.load} for each core)`, ...storyLines(seconds, timeline), ''].join(
         '\n',
       ),
     );

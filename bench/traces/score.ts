@@ -61,11 +61,13 @@ const judgeCause = (
   const finding = leadingFinding(cluster);
   if (finding === undefined || finding.role === 'notice' || ['starting', 'unknown'].includes(finding.verdict))
     return 'none';
+  const { causeLabel } = cluster.headline;
+  if (causeLabel === 'also' && finding !== cluster.findings[0]) return 'none';
   const { summary, why, log } = finding;
   const quotesEvidence =
     evidence !== undefined && new RegExp(evidence, 'i').test([summary, why, log].join('\n'));
   if (isAbout(finding, causes, cluster) || quotesEvidence) return 'right';
-  const isBlamed = finding.role === 'cause' && cluster.headline.causeLabel !== 'symptom';
+  const isBlamed = causeLabel === 'cause' || causeLabel === 'suspect';
   return isBlamed && (userFails || !isAbout(finding, distractions, cluster)) ? 'wrong' : 'none';
 };
 

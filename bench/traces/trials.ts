@@ -15,7 +15,7 @@ import type { Timeline, Truth } from './format.ts';
 
 /** A trace ends after this many green headers in a row, one each second, so that it includes a relapse. */
 const GREEN_HEADERS = 12;
-/** It also ends if the console is not green after this time, which the score then counts as a false alarm. */
+/** A trace also ends if the console is not green after this time. */
 const RECOVERY_MS = 100_000;
 const HEALTHY_MS = 150_000;
 /** The hosts of a first boot are powered on this long after the console has opened. */
@@ -46,7 +46,7 @@ const scriptedTrial = (file: string): TracedTrial => {
   );
   return {
     name: basename(file, '.sh'),
-    truth: { cluster, right, causes, distractions, evidence: evidence?.source },
+    truth: { cluster, diagnosis: right, causes, distractions, evidence: evidence?.source },
     run: async (rig) => ({
       event: spanOf(await runIncident(rig, file, isLate)),
       repair: isHarmless ? undefined : await timed(() => runPhase(rig, file, 'repair')),
@@ -65,7 +65,7 @@ const fixedTrial = (plan: (typeof FIXED)[number]): TracedTrial => {
     name: `fault-${fault.kind}`,
     truth: {
       cluster,
-      right: `The fault "${fault.kind}" has hit ${place}.`,
+      diagnosis: `The fault "${fault.kind}" has hit ${place}.`,
       causes: [place],
       distractions: [],
     },
@@ -82,7 +82,7 @@ const firstBootTrial = (cluster: string): TracedTrial => ({
   name: `first-boot-${cluster}`,
   truth: {
     cluster,
-    right: 'The cluster boots for the first time, without a fault.',
+    diagnosis: 'The cluster boots for the first time, without a fault.',
     causes: [],
     distractions: [],
   },
@@ -100,7 +100,7 @@ const firstBootTrial = (cluster: string): TracedTrial => ({
 
 const healthyTrial = (cluster: string): TracedTrial => ({
   name: `healthy-${cluster}`,
-  truth: { cluster, right: 'Nothing happens.', causes: [], distractions: [] },
+  truth: { cluster, diagnosis: 'Nothing happens.', causes: [], distractions: [] },
   run: async (rig) => {
     await rig.startUser();
     await openUntilGreen(rig, HEALTHY_MS);

@@ -53,7 +53,7 @@ describe('the score', () => {
     })),
     load: 0,
   };
-  const truth: Truth = { cluster: 'small', right: '', causes: ['db:node01'], distractions: [] };
+  const truth: Truth = { cluster: 'small', diagnosis: '', causes: ['db:node01'], distractions: [] };
 
   it('counts a late alarm, a wrong cause before the right one, and an alarm that outlasts the repair', () => {
     const shown = [
