@@ -47,6 +47,9 @@ const manualStopHazard = (cluster: Cluster, instance: InstanceState): string | u
   );
 };
 
+/** A unit writes such files itself at each attempt to start, as MariaDB does with its recovered position. */
+const RUNTIME_FILE = /^(?:\/var)?\/run\//u;
+
 /** Warns of a database that has never run with its present configuration, which may point it away from its data. */
 const untriedFileHazard = (cluster: Cluster, instance: InstanceState): string | undefined => {
   const { service, node, unit } = instance;
@@ -54,7 +57,9 @@ const untriedFileHazard = (cluster: Cluster, instance: InstanceState): string | 
     return undefined;
   if (hasPrimaryElsewhere(cluster, instance)) return undefined;
   const parts = cluster.facts.manifest.get(node)?.units.find((one) => one.unit === unit.unit)?.parts;
-  const file = parts?.find(({ isUntried, role }) => isUntried && role === 'configuration');
+  const file = parts?.find(
+    ({ isUntried, role, path }) => isUntried && role === 'configuration' && !RUNTIME_FILE.test(path),
+  );
   return (
     file &&
     `${file.path} has changed since ${service} last started on ${node}, so it may not load the same data`

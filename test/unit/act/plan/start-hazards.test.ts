@@ -72,6 +72,14 @@ describe('a start with a configuration that has never been used', () => {
     expect(hazardsOfStart(edited)).toEqual([]);
   });
 
+  it('is no hazard if the file is one that a start writes to /run', () => {
+    const units = [
+      { unit: 'app.service', parts: [{ ...parts[0], path: '/run/mysqld/wsrep-start-position' }] },
+    ];
+    const observations = [{ kind: 'manifest', node: 'node01', response: { atMs: 0, units } }] as const;
+    expect(hazardsOfStart({ ...database, observations })).toEqual([]);
+  });
+
   it('remains a hazard if the file was corrected after a failed start', () => {
     expect(hazardsOfStart({ ...database, units: { 'app@node01': START_FAILED } })).toContain(HAZARD);
   });
