@@ -10,6 +10,7 @@ const topology = `name: group
 services:
   - name: store
     unit: etcd.service
+    interchangeable: true
     ports: [{ port: 2380, name: peers }]
     checks: [{ id: clients, kind: tcp, port: 2379 }]
 `;
