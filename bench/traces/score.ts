@@ -49,6 +49,10 @@ const isAtPlace = (subject: Subject, place: string, { topology }: Cluster): bool
 const isAbout = (finding: Finding | undefined, places: readonly string[], cluster: Cluster): boolean =>
   finding?.subjects.some((subject) => places.some((place) => isAtPlace(subject, place, cluster))) === true;
 
+/** The subject of a failed unit that is not watched is its node, so only the sentence names it. */
+const isDistraction = (finding: Finding | undefined, places: readonly string[], cluster: Cluster): boolean =>
+  isAbout(finding, places, cluster) || places.some((place) => finding?.summary.startsWith(`${place} `));
+
 /** The finding in the first line below the headline, or else that of the headline itself. */
 const leadingFinding = ({ headline, findings }: Cluster): Finding | undefined =>
   findings.find(({ id }) => id === headline.causes?.[0]?.id) ?? findings[0];
@@ -68,7 +72,7 @@ const judgeCause = (
     evidence !== undefined && new RegExp(evidence, 'i').test([summary, why, log].join('\n'));
   if (isAbout(finding, causes, cluster) || quotesEvidence) return 'right';
   const isBlamed = causeLabel === 'cause' || causeLabel === 'suspect';
-  return isBlamed && (userFails || !isAbout(finding, distractions, cluster)) ? 'wrong' : 'none';
+  return isBlamed && (userFails || !isDistraction(finding, distractions, cluster)) ? 'wrong' : 'none';
 };
 
 /** The verdicts that nothing justifies at this time. */
@@ -99,7 +103,7 @@ export const judge = (
     isFalseCalm: userFails && (isHealthy || /no user impact/iu.test(headline.users ?? '')),
     isFalseAlarm:
       unjustifiedVerdicts(timeline, atMs).includes(headline.verdict) &&
-      !isAbout(leadingFinding(cluster), truth.distractions, cluster),
+      !isDistraction(leadingFinding(cluster), truth.distractions, cluster),
     cause: hasFaultBegun ? judgeCause(cluster, truth, userFails) : 'none',
   };
 };
