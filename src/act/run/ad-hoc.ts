@@ -38,12 +38,16 @@ const followOutput = ({ stdout, stderr }: OpenCommand, clock: Clock, report: (ta
   let text = '';
   let isTruncated = false;
   let newChars = 0;
-  for (const pipe of pipes)
-    pipe.setEncoding('utf8').on('data', (chunk: string) => {
+  for (const pipe of pipes) {
+    // The connection reads stderr too, and needs bytes, so the encoding of the pipe must not be set.
+    const decoder = new TextDecoder();
+    pipe.on('data', (bytes: Uint8Array) => {
+      const chunk = decoder.decode(bytes, { stream: true });
       text += chunk;
       newChars += chunk.length;
       if (newChars > CHARS_PER_REPORT) pipe.pause();
     });
+  }
   const tail = (): Tail => {
     isTruncated ||= text.length > KEPT_CHARS;
     text = text.slice(-KEPT_CHARS);

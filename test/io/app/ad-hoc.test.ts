@@ -21,8 +21,10 @@ import { waitFor } from '../../helpers/wait-for.ts';
 const NODES = ['node01', 'node02'];
 
 /** Starts a command line on both nodes. `stored` returns the audit log and the states of the actions. */
-const startAdHoc = async (line: string, { shell = 'sh', readOnly = false } = {}) => {
-  const sshd = await startSshd(`ForceCommand SHELL=${shell} exec ${shell} -c "$SSH_ORIGINAL_COMMAND"`);
+const startAdHoc = async (line: string, { shell = 'sh', readOnly = false, atLogin = 'true' } = {}) => {
+  const sshd = await startSshd(
+    `ForceCommand ${atLogin}; SHELL=${shell} exec ${shell} -c "$SSH_ORIGINAL_COMMAND"`,
+  );
   onTestFinished(() => sshd.close());
   const { connections } = openSshPool(sshd.configFile, NODES);
   await Promise.all(
@@ -119,6 +121,12 @@ it.each([0, 3, 255])(
     expect(stored).not.toContain('hunter2');
   },
 );
+
+it('ends normally if the login prints a warning to stderr', async () => {
+  const { page } = await runAdHoc('echo done', { atLogin: 'echo warning >&2' });
+  expect(page).toContain('done');
+  expect(page[0]).toMatch(/: exit 0$/u);
+});
 
 it('gives the command no input, and does not wait for a background process that has left the output', async () => {
   const { page } = await runAdHoc(`(${createHold().wait}) >/dev/null 2>&1 & cat`);
