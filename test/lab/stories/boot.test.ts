@@ -54,9 +54,11 @@ describe('a first boot', { tags: 'gate' }, () => {
     await session.until(result);
     await session.until(HEALTHY_HEADLINE);
     expect(await unitProperty('node03', step, 'SubState')).toBe('exited');
-    await expect.poll(operator.audit).toMatchObject([
+    const rerun = [
       { phase: 'intent', verb: 'rerun', target: `${step}@node03` },
       { phase: 'outcome', verb: 'rerun', outcome: 'succeeded', exitCode: 0 },
-    ]);
+    ];
+    const fix = [{ verb: 'fix' }, ...rerun, { phase: 'rollout-end', verb: 'fix', outcome: 'done' }];
+    await expect.poll(operator.audit).toMatchObject(key === 'F' ? fix : rerun);
   });
 });
