@@ -9,6 +9,7 @@ const TITLES = {
   wrongCause: 'wrong cause',
   untilRightCause: 'time to cause',
   headlines: 'headlines',
+  tooMild: 'too mild',
 };
 const NAME_COLUMNS = 48;
 const CELL_COLUMNS = 15;
@@ -37,7 +38,10 @@ export const totalRows = (title: string, results: readonly Result[]): string => 
 };
 
 /** Returns one sentence for each figure that is worse than the accepted one. */
-export const regressionsOf = ({ name, score }: Result, accepted: Score | undefined): readonly string[] => {
+export const regressionsOf = (
+  { name, score }: Pick<Result, 'name' | 'score'>,
+  accepted: Score | undefined,
+): readonly string[] => {
   if (accepted === undefined) return [`${name} has no accepted score.`];
   return FIGURES.flatMap((figure) =>
     score[figure] <= accepted[figure]
@@ -46,12 +50,13 @@ export const regressionsOf = ({ name, score }: Result, accepted: Score | undefin
   );
 };
 
-const secondText = ({ headline, userFails, isFalseCalm, isFalseAlarm, cause }: Second): string => {
+const secondText = ({ headline, userFails, isFalseCalm, isFalseAlarm, isTooMild, cause }: Second): string => {
   const marks = [
     headline.verdict,
     userFails && 'the user fails',
     isFalseCalm && 'FALSE CALM',
     isFalseAlarm && 'FALSE ALARM',
+    isTooMild && 'TOO MILD',
     cause !== 'none' && `${cause} cause`,
   ];
   const causeLine = headline.causeLabel && `${headline.causeLabel} ${headline.cause}`;

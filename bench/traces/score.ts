@@ -4,6 +4,8 @@ import type { Cluster, Headline, Verdict } from '../../src/model/cluster.ts';
 import { type Finding, hasOnlyAnomaly, type Subject, subjectShortName } from '../../src/model/finding.ts';
 import { serviceByName } from '../../src/model/topology/graph.ts';
 import { systemdName } from '../../src/model/topology/service-units.ts';
+import { headerState } from '../../src/state/progress-banner.ts';
+import type { AppState } from '../../src/state/state.ts';
 import { withoutNumbers } from '../faults/course.ts';
 import type { Timeline, Trace, Truth } from './format.ts';
 import { replay } from './replay.ts';
@@ -12,8 +14,17 @@ import { replay } from './replay.ts';
 const FAILURE_REACH_MS = 5000;
 /** After the repair and the user's last failure, the console has this long to end its alarm. */
 const ALL_CLEAR_MS = 10_000;
+/** After this long without a successful attempt, the header has to be red. */
+const OUTAGE_MS = 10_000;
 
-export const FIGURES = ['falseCalm', 'falseAlarm', 'wrongCause', 'untilRightCause', 'headlines'] as const;
+export const FIGURES = [
+  'falseCalm',
+  'falseAlarm',
+  'wrongCause',
+  'untilRightCause',
+  'headlines',
+  'tooMild',
+] as const;
 /** All figures but `headlines` are seconds. Lower is better. */
 export type Score = Readonly<Record<(typeof FIGURES)[number], number>>;
 
@@ -22,9 +33,12 @@ export type Second = {
   readonly atMs: number;
   readonly headline: Headline;
   readonly isHealthy: boolean;
+  /** The headline is about an unrelated fault. */
+  readonly isDistracted: boolean;
   readonly userFails: boolean;
   readonly isFalseCalm: boolean;
   readonly isFalseAlarm: boolean;
+  readonly isTooMild: boolean;
   readonly cause: 'right' | 'wrong' | 'none';
 };
 
@@ -33,6 +47,10 @@ const failsAt = ({ attempts }: Timeline, atMs: number): boolean => {
     attempts.some((one) => !one.hasWorked && one.toMs >= fromMs && one.fromMs <= toMs);
   return hasFailure(atMs - FAILURE_REACH_MS, atMs) && hasFailure(atMs, atMs + FAILURE_REACH_MS);
 };
+
+/** Whether none of the user's recent attempts has worked. */
+const isOutageAt = ({ attempts }: Timeline, atMs: number): boolean =>
+  !attempts.some(({ hasWorked, toMs }) => hasWorked && toMs <= atMs && toMs > atMs - OUTAGE_MS);
 
 /** `place` is `UNIT`, `UNIT:NODE,…` or `:NODE,…`. A unit has no suffix, and may end in `*`. */
 const isAtPlace = (subject: Subject, place: string, { topology }: Cluster): boolean => {
@@ -67,9 +85,10 @@ const judgeCause = (
     return 'none';
   const { causeLabel } = cluster.headline;
   if (causeLabel === 'also' && finding !== cluster.findings[0]) return 'none';
-  const { summary, why, log } = finding;
+  const { summary, why, log, impact } = finding;
   const quotesEvidence =
-    evidence !== undefined && new RegExp(evidence, 'i').test([summary, why, log].join('\n'));
+    evidence !== undefined &&
+    new RegExp(evidence, 'i').test([`${summary} ${impact ?? ''}`, why, log].join('\n'));
   if (isAbout(finding, causes, cluster) || quotesEvidence) return 'right';
   const isBlamed = causeLabel === 'cause' || causeLabel === 'suspect';
   return isBlamed && (userFails || !isDistraction(finding, distractions, cluster)) ? 'wrong' : 'none';
@@ -95,38 +114,41 @@ export const judge = (
   const isHealthy = headline.verdict === 'ok' && !hasOnlyAnomaly(findings);
   const userFails = failsAt(timeline, atMs);
   const hasFaultBegun = truth.causes.length > 0 && atMs >= (timeline.event?.fromMs ?? 0);
+  const isDistracted = isDistraction(leadingFinding(cluster), truth.distractions, cluster);
   return {
     atMs,
+    isDistracted,
     headline,
     isHealthy,
     userFails,
     isFalseCalm: userFails && (isHealthy || /no user impact/iu.test(headline.users ?? '')),
-    isFalseAlarm:
-      unjustifiedVerdicts(timeline, atMs).includes(headline.verdict) &&
-      !isDistraction(leadingFinding(cluster), truth.distractions, cluster),
+    isFalseAlarm: unjustifiedVerdicts(timeline, atMs).includes(headline.verdict) && !isDistracted,
+    isTooMild: userFails && isOutageAt(timeline, atMs) && ['ok', 'degraded'].includes(headline.verdict),
     cause: hasFaultBegun ? judgeCause(cluster, truth, userFails) : 'none',
   };
 };
 
-/** Replays the trace, and judges the latest evaluation once for each second. */
+/** Replays the trace, and judges the header once for each second. */
 export const secondsOf = (trace: Trace): readonly Second[] => {
   const seconds: Second[] = [];
-  let shown: Cluster | undefined;
-  for (const { cluster } of replay(trace.entries)) {
-    shown ??= cluster;
-    for (let atMs = Math.ceil(shown.atMs / 1000) * 1000; atMs < cluster.atMs; atMs += 1000)
-      seconds.push(judge(shown, atMs, trace));
-    shown = cluster;
+  let shown: AppState | undefined;
+  for (const state of replay(trace.entries)) {
+    shown ??= state;
+    for (let atMs = Math.ceil(shown.nowMs / 1000) * 1000; atMs < state.nowMs; atMs += 1000)
+      seconds.push(judge(headerState(shown).cluster, atMs, trace));
+    shown = state;
   }
   return seconds;
 };
 
-/** Counts the headlines from `fromMs` on, apart from "healthy" and those of a console that is still starting. */
+/** Counts the headlines from `fromMs` on, apart from "healthy", distractions and those of a starting console. */
 const countHeadlines = (seconds: readonly Second[], fromMs: number): number => {
   const readyMs = seconds.find(({ headline }) => headline.verdict !== 'unknown')?.atMs ?? 0;
   const sentences = seconds
     .filter(({ atMs }) => atMs >= Math.max(fromMs, readyMs))
-    .map(({ isHealthy, headline }) => (isHealthy ? '' : withoutNumbers(headline.sentence)));
+    .map(({ isHealthy, isDistracted, headline }) =>
+      isHealthy || isDistracted ? '' : withoutNumbers(headline.sentence),
+    );
   return sentences.filter((sentence, index) => sentence !== '' && sentence !== sentences[index - 1]).length;
 };
 
@@ -140,5 +162,6 @@ export const scoreOf = (seconds: readonly Second[], { event, repair }: Timeline)
     wrongCause: seconds.filter(({ cause }) => cause === 'wrong').length,
     untilRightCause: firstRight < 0 ? duringFault.length : firstRight,
     headlines: countHeadlines(seconds, fromMs),
+    tooMild: seconds.filter(({ isTooMild }) => isTooMild).length,
   };
 };

@@ -69,6 +69,7 @@ describe('the score', () => {
       falseAlarm: 3,
       wrongCause: 6,
       untilRightCause: 10,
+      tooMild: 10,
       headlines: 2,
     });
   });
@@ -89,10 +90,17 @@ describe('the score', () => {
   });
 
   it('reports a figure that has risen even if another has fallen, and a trace without an accepted score', () => {
-    const score = { falseCalm: 4, falseAlarm: 0, wrongCause: 0, untilRightCause: 9, headlines: 2 };
-    const result = { name: 'x', score, isIncident: true };
+    const score = {
+      falseCalm: 4,
+      falseAlarm: 0,
+      wrongCause: 0,
+      untilRightCause: 9,
+      tooMild: 0,
+      headlines: 2,
+    };
+    const result = { name: 'x', score };
     expect(regressionsOf(result, score)).toEqual([]);
-    expect(regressionsOf(result, { ...score, falseCalm: 3, headlines: 9 })).toEqual([
+    expect(regressionsOf(result, { ...score, falseCalm: 3, tooMild: 0, headlines: 9 })).toEqual([
       'x: "false calm" has risen from 3 to 4.',
     ]);
     expect(regressionsOf(result, undefined)).toHaveLength(1);
