@@ -261,11 +261,6 @@ const cause = z.strictObject({
     })
     .optional()
     .describe('A tag that all affected nodes have, such as their rack.'),
-  recoveringAfter: service
-    .optional()
-    .describe(
-      'This dependency was unavailable and is available again. The affected services are still recovering from its outage.',
-    ),
   explains: z
     .array(instance)
     .describe('The failing instances that this cause explains, without its own subjects.'),

@@ -4,7 +4,8 @@
  * zone. Pure.
  */
 
-import { countOf, INTERVAL_MS } from './request-history.ts';
+import { countOf } from './request-counts.ts';
+import { INTERVAL_MS } from './request-history.ts';
 
 /** All times are ms. Those of the log are on the node's wall clock, and 0 where a line has none. */
 export type Reading = {

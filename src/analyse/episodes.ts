@@ -25,6 +25,8 @@ const MAX_BINS = 48;
 const EXACT_BINS = 8;
 /** The minimum that counts as repeating. The errors around one restart are over sooner. */
 const REPEATS = { bins: 4, orEvents: 30, forMs: 12_000 };
+/** Events that were never seen before count from this size on, and are forgotten sooner. */
+const FIRST_EPISODE = { bins: 3, forMs: 3000 };
 /** An episode ends after this many of its usual pauses, within these limits. */
 export const SILENCE = { pauses: 5, minMs: 10_000, maxMs: 180_000 };
 /** An episode is new if its rate is this many times that of the past. */
@@ -117,7 +119,14 @@ export const unusualEpisode = (
   const toMs = episodeBins.at(-1)?.toMs ?? 0;
   const count = countOf(episodeBins);
   const isFrequent = count >= REPEATS.orEvents || (episodeBins.length >= REPEATS.bins && !needsMany);
-  if (!isFrequent || toMs - fromMs < REPEATS.forMs || nowMs - toMs > silenceMs) return undefined;
+  const isRepeating = isFrequent && toMs - fromMs >= REPEATS.forMs;
+  const isUnprecedented =
+    !needsMany &&
+    episodeBins.length === bins.length &&
+    bins.length >= FIRST_EPISODE.bins &&
+    toMs - fromMs >= FIRST_EPISODE.forMs;
+  if (!(isRepeating || isUnprecedented) || nowMs - toMs > (isRepeating ? silenceMs : silenceMs / 2))
+    return undefined;
 
   const eventsPerMs = (count - 1) / Math.max(1, observedMs({ fromMs, toMs }, unread));
   const earlierCount = countOf(bins) - count;
@@ -127,4 +136,17 @@ export const unusualEpisode = (
   const isNew = countAtThisRate >= NEW_FACTOR * (earlierCount + 1);
   if (isUsual || nowMs - fromMs >= MAX_EPISODE_MS || (!isNew && earlierCount > 0)) return undefined;
   return { fromMs, toMs, count, perMinute: eventsPerMs * 60_000, silenceMs, isNew };
+};
+
+/** A flow is steady after `bins` bins in `forMs`. It has stopped after `pauses` times its longest pause, or `minMs`. */
+const STEADY_FLOW = { bins: 20, forMs: 30_000, pauses: 5, minMs: 20_000, reportedMs: 900_000 };
+
+/** Whether a steady flow of events has stopped. A short flow may have been a batch, so it is soon forgotten. */
+export const hasFlowStopped = (bins: readonly Bin[], nowMs: number): boolean => {
+  const lastMs = bins.at(-1)?.toMs ?? 0;
+  const flowMs = lastMs - (bins[0]?.fromMs ?? 0);
+  if (bins.length < STEADY_FLOW.bins || flowMs < STEADY_FLOW.forMs) return false;
+  const overdueMs =
+    nowMs - lastMs - Math.max(STEADY_FLOW.minMs, STEADY_FLOW.pauses * Math.max(...pausesOf(bins)));
+  return overdueMs > 0 && overdueMs < Math.min(flowMs, STEADY_FLOW.reportedMs);
 };

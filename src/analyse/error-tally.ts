@@ -12,7 +12,15 @@ import { templateOf } from '../logs/new-lines.ts';
 import { recordsOf } from '../logs/records.ts';
 import type { ErrorPattern, RepeatingError } from '../model/log.ts';
 import type { LogLine } from '../model/observation.ts';
-import { addEvents, type Bin, type Coverage, countOf, SILENCE, unusualEpisode } from './episodes.ts';
+import {
+  addEvents,
+  type Bin,
+  type Coverage,
+  countOf,
+  hasFlowStopped,
+  SILENCE,
+  unusualEpisode,
+} from './episodes.ts';
 
 /** The line that represents a group, its whole template, and when a line with that template was last logged. */
 type Quote = { readonly line: LogLine; readonly template: string; readonly lastMs: number };
@@ -27,6 +35,7 @@ export type ErrorTally = {
   readonly ordinaryGroups: LineGroups;
   /** Absent until the unit's past has been read. */
   readonly past?: Coverage;
+  lastLine?: LogLine;
 };
 
 const MAX_GROUPS = 64;
@@ -64,6 +73,7 @@ export const groupOf = (template: string): string => template.split(' ', GROUP_W
 /** Adds a record to its group, and evicts the rarest unprotected group if there are too many. */
 const countRecord = (tally: ErrorTally, line: LogLine): void => {
   if (line.from !== 'unit') return;
+  tally.lastLine = line;
   const isFailure = reportsFailure(line);
   const series = isFailure ? tally.errorGroups : tally.ordinaryGroups;
   const template =
@@ -165,3 +175,24 @@ export const errorPatterns = ({ errorGroups }: ErrorTally): readonly ErrorPatter
       lastMs: bins.at(-1)?.toMs ?? 0,
     };
   });
+
+/** The last line of a log whose steady flow of ordinary lines has stopped, with nothing in its place; usually undefined. */
+export const lineBeforeSilence = (
+  { ordinaryGroups, lastLine }: ErrorTally,
+  nowMs: number,
+): LogLine | undefined => {
+  // Requests are counted elsewhere, and are never quoted.
+  if (
+    lastLine === undefined ||
+    ACCESS_STATUS.test(lastLine.text) ||
+    nowMs - lastLine.atMs < STEADY_LINE.minMs
+  )
+    return undefined;
+  const hasStopped = ordinaryGroups
+    .values()
+    .some(
+      ({ bins }) =>
+        lastLine.atMs - (bins.at(-1)?.toMs ?? 0) < STEADY_LINE.minMs && hasFlowStopped(bins, nowMs),
+    );
+  return hasStopped ? redactLogLine(lastLine) : undefined;
+};

@@ -1,13 +1,21 @@
 /** Counts the log lines of a node in one tally for each log, and lists the errors that repeat. */
 
 import { createEchoFilter } from '../logs/console-requests.ts';
+import { pick } from '../model/collections.ts';
 import type { ErrorPattern } from '../model/log.ts';
 import type { MeasurementOf } from '../model/measurement-schema.ts';
 import type { NodeResults } from '../model/observation.ts';
 import type { UnitName } from '../model/topology.ts';
 import { withWatchedAlias } from '../model/unit-state.ts';
 import type { AnalysisContext } from './context.ts';
-import { countLines, type ErrorTally, errorPatterns, mayRepeat, repeatingErrors } from './error-tally.ts';
+import {
+  countLines,
+  type ErrorTally,
+  errorPatterns,
+  lineBeforeSilence,
+  mayRepeat,
+  repeatingErrors,
+} from './error-tally.ts';
 
 export type LogHistory = {
   /** By the path of a log file. */
@@ -123,5 +131,13 @@ export const analyseLogErrors = (
   const patterns = currentPatterns(history, measurement).map((pattern) =>
     withWatchedAlias(snapshot, pattern),
   );
-  return { errors, ...(patterns.length > 0 && { patterns }) };
+  const silences = [...history.journals.values()]
+    .flatMap((tally) => lineBeforeSilence(tally, atMs + skewMs) ?? [])
+    .map((line) =>
+      withWatchedAlias(snapshot, {
+        ...pick(line, 'unit', 'invocation', 'text'),
+        sinceMs: line.atMs - skewMs,
+      }),
+    );
+  return { errors, ...(patterns.length > 0 && { patterns }), ...(silences.length > 0 && { silences }) };
 };

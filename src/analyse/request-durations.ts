@@ -2,6 +2,7 @@
 
 import type { RequestCount } from '../model/measurement-schema.ts';
 import type { UnitTraffic } from '../model/traffic.ts';
+import { countOf } from './request-counts.ts';
 
 /** A request is slow if it takes `factor` times as long as usual, and at least `leastMs`. */
 const SLOW = { factor: 4, leastMs: 750 };
@@ -93,3 +94,29 @@ export const p95Of = (requests: readonly RequestCount[]): number | undefined => 
     return Math.round(cumulativeCount) > total / 20;
   })?.ms;
 };
+
+/** The p95 is unusual at `factor` times its usual value, and from `leastMs` on. Fewer `requests` have no stable p95. */
+const SLOW_TAIL = { factor: 10, leastMs: 500, requests: 60 };
+/** The weight of one interval in the usual p95. */
+const TAIL_WEIGHT = 0.05;
+
+/** The usual p95 of a unit, and since when the present one is far above it. */
+export type Tail = { readonly usualMs: number; readonly sinceMs?: number };
+
+/** Compares the p95 of the latest requests with the usual one, and learns from it unless it is unusual. */
+export const nextTail = (
+  tail: Tail | undefined,
+  requests: readonly RequestCount[],
+  atMs: number,
+): Tail | undefined => {
+  const ms = p95Of(requests);
+  if (ms === undefined || countOf(requests) < SLOW_TAIL.requests) return tail && { usualMs: tail.usualMs };
+  const { usualMs = ms, sinceMs = atMs } = tail ?? {};
+  if (atMs - sinceMs > REBASELINE_MS) return { usualMs: ms };
+  const isUnusual = ms >= Math.max(SLOW_TAIL.leastMs, SLOW_TAIL.factor * usualMs);
+  return isUnusual ? { usualMs, sinceMs } : { usualMs: usualMs + TAIL_WEIGHT * (ms - usualMs) };
+};
+
+/** The published form of an unusual p95. */
+export const slowTailOf = (tail: Tail | undefined): UnitTraffic['slowTail'] =>
+  tail?.sinceMs === undefined ? undefined : { usualMs: toTwoDigits(tail.usualMs), sinceMs: tail.sinceMs };

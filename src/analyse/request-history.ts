@@ -10,10 +10,18 @@
 import { isServerError } from '../logs/access/outcome.ts';
 import type { RequestCount } from '../model/measurement-schema.ts';
 import type { PathTraffic, RequestFailure, UnitTraffic } from '../model/traffic.ts';
+import { badShare, type Counts, countOf, shareOf, sum, sumCounts, total } from './request-counts.ts';
 import type { UsualDurations } from './request-durations.ts';
-import { durationsOf, p95Of, usualMsOf, withRelativeSlowness } from './request-durations.ts';
+import {
+  durationsOf,
+  nextTail,
+  p95Of,
+  slowTailOf,
+  type Tail,
+  usualMsOf,
+  withRelativeSlowness,
+} from './request-durations.ts';
 
-type Counts = { good: number; bad: number };
 type Interval = Counts & { readonly atMs: number };
 
 /** Consecutive intervals in which unusually many requests have failed. */
@@ -24,6 +32,8 @@ type FailureRun = Counts & {
   readonly outcomes: Map<string, number>;
   lastBadMs: number;
   badIntervals: number;
+  /** The successes in the intervals after the last failure. */
+  goodSinceBad: number;
 };
 
 /**
@@ -39,6 +49,8 @@ type Series = {
   hasWorked?: boolean;
   recent: readonly Interval[];
   run?: FailureRun;
+  /** When the last outage that has ended had its last failure. */
+  outageEndMs?: number;
 };
 
 export type RequestHistory = {
@@ -55,6 +67,7 @@ export type RequestHistory = {
   delayMs: number;
   /** The first interval that has a date. An undated sample of the past has the time 0. */
   firstMs?: number;
+  tail?: Tail;
 };
 
 /** The path of the series that count all paths together. */
@@ -87,7 +100,7 @@ const SURPRISE = { suspected: 4, confirmed: 12 };
 /** A run ends if no failure follows for eight times the usual gap between them, within these limits, ms. */
 const EXPIRY_MS = { least: 20_000, most: 300_000 };
 /** Traffic has stopped if `requests` expected ones are missing. That is reported from `leastMs` until `mostMs`. */
-const SILENCE = { requests: 40, leastMs: 20_000, mostMs: 900_000 };
+const SILENCE = { requests: 12, leastMs: 15_000, mostMs: 900_000 };
 
 /** A share of bad requests is clearly higher or lower than another if they differ by this factor. */
 const CLEAR_FACTOR = 4;
@@ -105,16 +118,6 @@ export const newRequestHistory = (): RequestHistory => ({
   durations: new Map(),
   recent: [],
   delayMs: 0,
-});
-
-const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
-const total = ({ good, bad }: Counts): number => good + bad;
-const badShare = (counts: Counts): number => counts.bad / (total(counts) || 1);
-export const countOf = (requests: readonly Pick<RequestCount, 'count'>[]): number =>
-  sum(requests.map(({ count }) => count));
-const sumCounts = (list: readonly Counts[]): Counts => ({
-  good: sum(list.map(({ good }) => good)),
-  bad: sum(list.map(({ bad }) => bad)),
 });
 
 /**
@@ -208,7 +211,8 @@ const addToUsual = ({ usual }: Series, { good, bad }: Counts): void => {
 
 /** Ends the run and adds its counts to the usual ones, unless it was an outage, which must not become usual. */
 const endRun = (series: Series, run: FailureRun): void => {
-  if (classifyRun(series, run) !== 'new') addToUsual(series, run);
+  if (classifyRun(series, run) === 'new') series.outageEndMs = run.lastBadMs;
+  else addToUsual(series, run);
   series.run = undefined;
 };
 
@@ -236,6 +240,7 @@ const extendRun = (
 ): void => {
   run.good += good;
   run.bad += bad;
+  run.goodSinceBad = bad > 0 ? 0 : run.goodSinceBad + good;
   if (bad > 0) {
     run.lastBadMs = atMs;
     run.badIntervals += 1;
@@ -260,7 +265,7 @@ const addToSeries = (
   const recentIntervals = series.recent.filter((one) => atMs - one.atMs <= EXPIRY_MS.most);
   if (interval.bad > 0 && badShare(interval) >= unusualShareOf(series)) {
     const goodRateBefore = goodRateOf(series, atMs);
-    const emptyCounts = { good: 0, bad: 0, badIntervals: 0, outcomes: new Map() };
+    const emptyCounts = { good: 0, bad: 0, badIntervals: 0, goodSinceBad: 0, outcomes: new Map() };
     series.run ??= { ...emptyCounts, sinceMs: atMs, lastBadMs: atMs, goodRateBefore };
   }
   series.recent = [...recentIntervals.slice(1 - INTERVALS_KEPT), interval];
@@ -350,6 +355,8 @@ export const addRequests = (
   );
   history.firstMs ||= atMs;
   history.recent = [...history.recent.slice(1 - INTERVALS_KEPT), { atMs, requests, ofSingleClient }];
+  const latest = history.recent.flatMap((one) => (atMs - one.atMs < RATE_WINDOW_MS ? one.requests : []));
+  history.tail = nextTail(history.tail, latest, atMs);
   for (const [path, pathRequests] of Map.groupBy(requests, (one) => one.path)) {
     // Scanners ask for thousands of paths that have never existed.
     const isAlwaysRejected = pathRequests.every(({ outcome }) => outcome.startsWith('4'));
@@ -379,6 +386,7 @@ const failuresOf = (history: RequestHistory, nowMs: number): readonly RequestFai
         count: Math.round(run.bad),
         sinceMs: run.sinceMs,
         lastMs: run.lastBadMs,
+        spared: Number(((run.goodSinceBad * run.bad) / (total(run) - run.goodSinceBad)).toFixed(1)),
         mayBeOlder: run.sinceMs <= (history.firstMs ?? 0),
         novelty,
         isSurprising: run.bad >= MIN_RUN_SIZE.bad && surpriseOf(series, run) >= SURPRISE.confirmed,
@@ -403,9 +411,6 @@ const silenceOf = ({ recent, series }: RequestHistory, nowMs: number): UnitTraff
   const isSilent = silentMs >= SILENCE.leastMs && silentMs < SILENCE.mostMs;
   return isSilent && (wasExpected || endsOutage) ? { sinceMs, perSecond } : undefined;
 };
-
-const shareOf = (requests: readonly RequestCount[], test: (request: RequestCount) => boolean): number =>
-  Number((countOf(requests.filter(test)) / (countOf(requests) || 1)).toPrecision(2));
 
 /** `inWindow` ends now, and gives the rates. `latest` ends at the newest request, and gives shares and durations. */
 type Windows = {
@@ -463,8 +468,11 @@ export const trafficOf = (history: RequestHistory, nowMs: number): Omit<UnitTraf
     isServerError(outcome) ||
     outages.some((one) => one.outcome === outcome && [ALL_PATHS, path].includes(one.path));
   const isError = (request: RequestCount): boolean => request.outcome !== 'slow' && hasFailed(request);
-  // The share describes the outage, so the requests before its beginning are left out.
-  const onsetMs = outages.length === 0 ? 0 : Math.min(...outages.map(({ sinceMs }) => sinceMs));
+  // The share describes the outage, so the requests before its beginning are left out. After its end, it
+  // describes the recovery, or else a healthy service would show the outage's errors for half a minute.
+  const endMs = Math.max(0, ...[...history.series.values()].map(({ outageEndMs = 0 }) => outageEndMs));
+  const onsetMs =
+    outages.length === 0 ? endMs && endMs + 1 : Math.min(...outages.map(({ sinceMs }) => sinceMs));
   const latest = requestsSince(Math.max(onsetMs - 1, (history.recent.at(-1)?.atMs ?? 0) - RATE_WINDOW_MS));
   const windowMs = Math.min(RATE_WINDOW_MS, knownUntilMs - (history.firstMs ?? 0) + INTERVAL_MS);
   const ofSingleClient = sum(intervalsSince(knownUntilMs - RATE_WINDOW_MS).map((one) => one.ofSingleClient));
@@ -478,6 +486,7 @@ export const trafficOf = (history: RequestHistory, nowMs: number): Omit<UnitTraf
     failedShare: shareOf(latest, hasFailed),
     errorShare: shareOf(latest, isError),
     p95Ms: p95Of(latest),
+    slowTail: perSecond > 0 ? slowTailOf(history.tail) : undefined,
     paths: pathTraffic(history, { inWindow, windowMs, latest, isError }),
     failures,
     workingPaths: workingPathsOf(history),

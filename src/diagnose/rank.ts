@@ -7,13 +7,14 @@
 
 import type { CapabilityStatus, ClusterHealth } from '../model/cluster.ts';
 import type { Finding, FindingId, Priority } from '../model/finding.ts';
-import { causesOf, PRIORITIES } from '../model/finding.ts';
+import { causesOf, PRIORITIES, suspectsOf } from '../model/finding.ts';
 import { subjectUnit } from '../model/lookup.ts';
 import { sortByScores } from '../model/sort-by-scores.ts';
 import { isSystemOrJob, needsOf, serviceByName, transitiveClosure } from '../model/topology/graph.ts';
 import type { ServiceName, Topology } from '../model/topology.ts';
 import { detectorOf } from './detectors/list.ts';
 import { forUsers } from './impact/user-impact.ts';
+import { isDefinite, STRENGTH, strengthOf } from './link/strength.ts';
 
 const priorityIndex = (priority: Priority): number => PRIORITIES.indexOf(priority);
 
@@ -139,22 +140,50 @@ const sortKey = (
   ];
 };
 
+/** The finding that names a cause best: the loss of its own service, which says how bad it is, or else the cause. */
+export const headlineFor = (cause: Finding, ranked: readonly Finding[]): Finding =>
+  ranked.find(
+    (one) =>
+      isFault(one) &&
+      one.causedBy.includes(cause) &&
+      (detectorOf(cause).onlyQuotesLog ||
+        (one.subjects[0]?.kind === 'service' && cause.services.includes(one.subjects[0].service))),
+  ) ?? cause;
+
 /**
- * If the first finding may be only the effect of a lost node, an outage that this loss has certainly caused takes its
- * place as the headline. All others keep their order.
+ * Lets the headline name the cause. A lost node that explains the first finding, or is suspected of it, takes its
+ * place. So does a definite fault in another service. All others keep their order.
  */
-const withLostNodeFirst = (ranked: readonly Finding[]): readonly Finding[] => {
+const withCauseFirst = (ranked: readonly Finding[]): readonly Finding[] => {
   const [first] = ranked;
-  if (first === undefined || priorityIndex(first.priority) < priorityIndex('service-down')) return ranked;
-  const causeIds = causesOf(first).map(({ id }) => id);
-  const suspects = ranked.flatMap(({ id, suspects = [] }) => (causeIds.includes(id) ? suspects : []));
-  const isSuspectedNode = ({ id, priority }: Finding): boolean =>
-    priority === 'node-lost' && suspects.includes(id);
-  const outage = ranked.find(
-    ({ priority, causedBy }) =>
-      priority === 'service-down' && causedBy.length > 0 && causedBy.every(isSuspectedNode),
-  );
-  return outage === undefined ? ranked : [...new Set([outage, ...ranked])];
+  if (first === undefined || !isFault(first) || ['split-brain', 'quorum-lost'].includes(first.priority))
+    return ranked;
+  const causes = causesOf(first);
+  const isLostNode = (one: Finding): boolean => strengthOf(one) === STRENGTH.lostNode && !one.inMaintenance;
+  const definiteCauses = causes.filter(isDefinite);
+  const isElsewhere = (one: Finding): boolean =>
+    isLostNode(one) ||
+    (first.priority === 'service-down' &&
+      one.services.length > 0 &&
+      !one.services.includes(first.services[0] ?? ''));
+  const [cause] =
+    definiteCauses.length > 0
+      ? definiteCauses
+      : causes.flatMap((one) => suspectsOf(one, ranked)).filter(isLostNode);
+  // A lost node accounts for one member only, whereas a dependency is likely to hit all of them.
+  const isAccountedFor = (one: Finding): boolean | undefined =>
+    isDefinite(one) ? isElsewhere(one) : (cause && !isLostNode(cause)) || one.suspects?.includes(cause?.id ?? '');
+  return cause && causes.every(isAccountedFor)
+    ? [...new Set([headlineFor(cause, ranked), ...ranked])]
+    : ranked;
+};
+
+/** New errors of a service concern its users more than a failed job on which nothing depends. */
+const withErrorsBeforeJobs = (ranked: readonly Finding[], cluster: ClusterHealth): readonly Finding[] => {
+  const causes = ranked[0] ? causesOf(ranked[0]) : [];
+  const areOnlyJobs = causes.length > 0 && causes.every((cause) => isIsolatedTimerJob(cause, cluster));
+  const errors = ranked.find(({ priority }) => priority === 'log-errors');
+  return areOnlyJobs && errors ? [...new Set([errors, ...ranked])] : ranked;
 };
 
 /** The findings, the most important first. Equal ones keep their order. */
@@ -165,7 +194,8 @@ export const rank = (findings: readonly Finding[], cluster: ClusterHealth): read
       .filter(yieldsToCause)
       .flatMap(({ causedBy, suspects = [] }) => [...causedBy.map(({ id }) => id), ...suspects]),
   );
-  return withLostNodeFirst(
-    sortByScores(findings, (finding) => sortKey(finding, headlineCauseIds, cluster).map((part) => -part)),
+  const sorted = sortByScores(findings, (finding) =>
+    sortKey(finding, headlineCauseIds, cluster).map((part) => -part),
   );
+  return withErrorsBeforeJobs(withCauseFirst(sorted), cluster);
 };

@@ -119,7 +119,11 @@ const sentenceOf = ({ verdict, headline }: Cluster): string =>
   verdict === 'ok' && headline.verdict === 'unknown' ? 'All units are running.' : headline.sentence;
 
 const clusterChange = (previous: Cluster | undefined, next: Cluster): Change[] => {
-  if (previous?.verdict === next.verdict) return [];
+  const { phase } = next.incident ?? {};
+  const isRepairNews =
+    phase !== previous?.incident?.phase && (phase === 'recovering' || phase === 'unresolved');
+  const hasRecovered = previous?.incident?.phase === 'recovering' && phase !== 'recovering';
+  if (previous?.verdict === next.verdict && !isRepairNews && !hasRecovered) return [];
   const isStartingUp =
     next.verdict === 'unknown' && (previous === undefined || awaitsFirstResults(next, next.instances.keys()));
   return isStartingUp ? [] : [clusterEvent(previous, next, sentenceOf(next))];

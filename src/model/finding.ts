@@ -215,8 +215,6 @@ export type Finding = {
   readonly recurrence?: Recurrence;
   /** The episodes are orderly restarts or boots, of which a rollout adds one itself. */
   readonly isRestartSeries?: boolean;
-  /** The subjects lacked this service until a moment ago, and are still recovering. */
-  readonly recoveringAfter?: ServiceName;
   /** Maintenance covers the whole finding, so it ranks low, has no steps and pages nobody. */
   readonly inMaintenance?: boolean;
   /** Some service serves nobody because of this cause. */

@@ -61,4 +61,12 @@ export const logErrorsSchema = z.object({
   errors: z.array(repeatingErrorSchema),
   /** All recent errors, also the usual ones. They are only displayed. Absent if there are none. */
   patterns: z.array(errorPatternSchema).optional(),
+  /** The units whose steady flow of lines has stopped at `sinceMs`. Recordings omit `text`, which is the last line. */
+  silences: z
+    .array(
+      logLineSchema
+        .pick({ unit: true, invocation: true })
+        .extend({ sinceMs: z.number(), text: z.string().optional() }),
+    )
+    .optional(),
 });

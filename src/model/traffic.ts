@@ -15,6 +15,8 @@ const requestFailureSchema = z.object({
   /** When the first and the last of them were logged, by our clock, ms. */
   sinceMs: z.number(),
   lastMs: z.number(),
+  /** How many of the successes since then would have failed at the earlier share. Older recordings lack this. */
+  spared: z.number().optional(),
   /**
    * - `suspected`: too few requests have failed so far, or too briefly.
    * - `new`: the log shows that these requests succeeded before.
@@ -60,6 +62,8 @@ const unitTrafficSchema = z.object({
   /** The 95th percentile of the latest durations, if the log has them. */
   p95Ms: z.number().optional(),
   paths: z.array(pathTrafficSchema).optional(),
+  /** Set while `p95Ms` is many times its usual value. */
+  slowTail: z.object({ usualMs: z.number(), sinceMs: z.number() }).optional(),
   /** The share of failures that only one client got while others were served. `failedShare` leaves them out. */
   singleClientShare: z.number().optional(),
   /** Some of the unit's requests are not read or not understood. A blind spot says why. */

@@ -7,6 +7,7 @@
 import { touchedUnits } from '../act/plan/conflicts.ts';
 import { detectorOf } from '../diagnose/detectors/list.ts';
 import type { NodeBoot } from '../diagnose/first-boot/boot-types.ts';
+import { canHeadlineWait } from '../diagnose/incident/steady-headline.ts';
 import type { Plan } from '../model/action.ts';
 import { singleActionOf } from '../model/actions/rollouts.ts';
 import { verbs } from '../model/actions/verbs.ts';
@@ -111,7 +112,10 @@ export const withHeaderHistory = (before: AppState, state: AppState): AppState =
   const isHealthy = isLive && headline.verdict === 'ok' && !hasOnlyAnomaly(findings);
   return {
     ...state,
-    debouncedCluster: isLive && isTransientChange(previous, state.cluster) ? previous : undefined,
+    debouncedCluster:
+      isLive && (isTransientChange(previous, state.cluster) || canHeadlineWait(previous, state.cluster))
+        ? previous
+        : undefined,
     bootSinceMs: clusterBootStartMs(state),
     healthySinceMs: isHealthy ? (state.healthySinceMs ?? state.nowMs) : undefined,
   };
@@ -177,12 +181,11 @@ const touches = (plan: Plan, cluster: Cluster, subject: Subject): boolean =>
 const isSideEffectOf = (plans: readonly Plan[], cause: Finding, cluster: Cluster): boolean => {
   const { topology } = cluster;
   const services = plans.flatMap(touchedUnits).map((unit) => serviceByUnit(topology, unit)?.name);
-  // Another member that goes down during the restart is a real fault, unless it is still recovering from the
-  // loss of a dependency (`recoveringAfter`).
+  // Another member that goes down during the restart is a real fault.
   const hasDownInstance = instancesAmong(cluster, cause.subjects).some(({ verdict }) => verdict === 'down');
   return (
     detectorOf(cause).isTransient === true &&
-    (cause.recoveringAfter !== undefined || !hasDownInstance) &&
+    !hasDownInstance &&
     cause.services.every((name) =>
       [name, ...allHardDependencies(topology, name)].some((one) => services.includes(one)),
     )

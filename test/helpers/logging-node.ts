@@ -133,8 +133,8 @@ services:
     blindSpots = [];
     const response = (await collect()) ?? [];
     const cluster = evaluateWorld(withObservations(healthy, [{ kind: 'traffic', node: 'node01', response }]));
-    const { verdict, sentence, cause } = cluster.headline;
-    return { verdict, sentence, cause, claim: trafficText(cluster), blindSpots, traffic: response[0] };
+    const { verdict, sentence, users, cause } = cluster.headline;
+    return { verdict, sentence, users, cause, claim: trafficText(cluster), blindSpots, traffic: response[0] };
   };
 
   /** Lets time pass, and calls `log` once a second. */

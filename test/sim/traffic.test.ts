@@ -8,7 +8,7 @@ import { HEALTHY, READY_FOR_YES } from '../helpers/screen-text.ts';
 import { simulate } from './harness/simulated.ts';
 
 const FAILING_REQUESTS_HEADLINE =
-  /\d+ % of requests fail since \d\d:\d\d: \/api\/v1\/vms returns 502 \(FiberLB on node02\)/u;
+  /\d+ % of requests fail since \d\d:\d\d\.\s+\/api\/v1\/vms returns 502 \(FiberLB on node02\)/u;
 
 it('shows the request rate and error rate of a healthy cluster', async () => {
   const screen = await simulate({ hasRoutine: true }).open();
@@ -20,6 +20,8 @@ it('reports failing requests in the console and in status, and their recovery af
   const cluster = simulate({ scenario: 'failing-requests' });
   const screen = await cluster.open();
   await screen.until(FAILING_REQUESTS_HEADLINE);
+  // The first failures have the same sentence, but raise no alarm yet.
+  await screen.until(/◐ \d+ % of requests fail/u);
   expect(await screen.until('the pool is exhausted')).not.toContain('No cause found');
   expect(await cluster.run('status')).toMatchObject({
     exitCode: 1,

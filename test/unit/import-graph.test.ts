@@ -41,6 +41,7 @@ const DIAGNOSE = [
   'detectors',
   'link',
   'rank.ts',
+  'incident',
   'summary',
   'evaluate.ts',
   'clues',

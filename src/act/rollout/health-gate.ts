@@ -3,6 +3,7 @@
  * healthy as in a baseline, which is recorded at the start and raised after every successful step. Pure.
  */
 
+import { detectorOf } from '../../diagnose/detectors/list.ts';
 import { canTakeOver } from '../../diagnose/health/serving.ts';
 import { causeText } from '../../diagnose/reasons/cause-text.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
@@ -246,8 +247,14 @@ const requestsObjection = (baseline: Baseline, cluster: Cluster): string | undef
 
 /** No cause, and no warning with the verdict `down`, may have appeared. A mere series of restarts does not count. */
 const newProblemObjection = ({ knownProblems }: Baseline, cluster: Cluster): string | undefined => {
-  const isNew = ({ subjects, isRestartSeries }: Finding): boolean =>
-    !isRestartSeries && subjects.some((subject) => !knownProblems.has(subjectName(subject)));
+  const isNew = (cause: Finding): boolean => {
+    // A recovery has the subjects of the old fault, and stands for whatever fails since its repair.
+    const names = [
+      ...cause.subjects.map(subjectName),
+      ...(detectorOf(cause).isRecovery ? cause.explains : []),
+    ];
+    return !cause.isRestartSeries && names.some((name) => !knownProblems.has(name));
+  };
   const problem =
     cluster.causes.find(isNew) ??
     cluster.warnings.find(({ id, verdict }) => verdict === 'down' && !knownProblems.has(id));

@@ -270,7 +270,12 @@ const alertFor = (previous: AlertState, cluster: Cluster): AlertDecision => {
     grade === 'degraded' &&
     state.grade === 'down' &&
     cluster.atMs - (lastDownAtMs ?? 0) < RESTART_GRACE.degradedMs;
-  if (grade === undefined || isRecovering) return { state };
+  // What a reported fault leaves behind is no news, and the all-clear waits until it has faded.
+  const isLeftover =
+    cluster.incident?.phase === 'recovering' &&
+    (state.grade === 'down' || (state.grade === 'degraded' && grade !== 'down')) &&
+    cluster.causes.every((cause) => detectorOf(cause).isRecovery);
+  if (grade === undefined || isRecovering || isLeftover) return { state };
 
   if (grade !== 'healthy') {
     // The reported fault is over, although the cluster is not healthy. If the fault returns, it must alert again.

@@ -59,17 +59,7 @@ const causeJson = (cause: Finding, cluster: Cluster) => ({
   })),
   causedBy: cause.causedBy.map(({ id }) => id),
   suspects: cause.suspects,
-  ...pick(
-    cause,
-    'log',
-    'obstacle',
-    'sinceMs',
-    'changeInterval',
-    'sharedTag',
-    'recurrence',
-    'recoveringAfter',
-    'explains',
-  ),
+  ...pick(cause, 'log', 'obstacle', 'sinceMs', 'changeInterval', 'sharedTag', 'recurrence', 'explains'),
   predatesConsole: cause.predatesConsole || undefined,
   inMaintenance: cause.inMaintenance || undefined,
 });

@@ -168,7 +168,7 @@ export const evidenceChainOf = (cluster: Cluster, cause: Finding, through?: Subj
   if (userSymptom === undefined || (through && longestChain.length === 0)) return longestChain;
   const userEvidence: Evidence = {
     subject: { kind: 'cause', where: 'users' },
-    message: userSymptom.summary.replace(/\.$/u, ''),
+    message: [userSymptom.summary, userSymptom.impact].filter(Boolean).join(' ').replace(/\.$/u, ''),
     basis: 'dependency',
   };
   return [userEvidence, ...(longestChain.length > 0 ? longestChain : [causeEvidence(cluster, cause)])];

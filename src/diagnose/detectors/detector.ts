@@ -115,6 +115,8 @@ type DetectorFlags = {
   readonly measuresUsers?: true;
   /** A unit or node is starting. That is not a fault, so incident reports omit it. */
   readonly isStarting?: true;
+  /** The fault has ended, and only its effects are left. */
+  readonly isRecovery?: true;
   /** The fault is intermittent and absent at the moment, so every present fault ranks before it. */
   readonly isBetweenEpisodes?: true;
   /** The fault concerns a replicated group as a whole, such as its leader election, and not one member. */
@@ -123,6 +125,8 @@ type DetectorFlags = {
   readonly isNetworkFault?: true;
   /** Nothing is known about the instances that the cause explains: they may work. */
   readonly hidesInstances?: true;
+  /** Whole nodes do not answer, which is the strongest evidence for a cause. */
+  readonly isLostNode?: true;
   /** The units of the cause are down, so the units that require them may need a start, too. */
   readonly hasUnitsDown?: true;
   /** Nothing is wrong with the units of the cause, except that nobody has started them. */

@@ -12,10 +12,11 @@ import { GROUP_DETECTORS } from './groups.ts';
 import { INTERNAL_FAULT_DETECTORS } from './internal-faults.ts';
 import { LIMIT_DETECTORS } from './limits.ts';
 import { localFault } from './local-faults.ts';
-import { logErrors, loggedCause } from './log-errors.ts';
+import { logErrors, loggedCause, silentLog } from './log-errors.ts';
 import { NETWORK_DETECTORS } from './network.ts';
 import { NODE_DETECTORS } from './nodes.ts';
 import { PROGRESS_DETECTORS } from './progress.ts';
+import { recovering } from './recovering.ts';
 import { recurring } from './recurring.ts';
 import { CHECK_DETECTORS, PROCESS_DETECTORS } from './running.ts';
 import { serviceLoss } from './service-loss.ts';
@@ -47,12 +48,14 @@ export const DETECTORS: readonly Detector[] = [
   loggedCause,
   ...CHECK_DETECTORS,
   recurring,
+  recovering,
   serviceLoss,
   ...TRAFFIC_DETECTORS,
   ...ENTRY_POINT_DETECTORS,
   ...PROGRESS_DETECTORS,
   backendServers,
   logErrors,
+  silentLog,
   ...WARNING_DETECTORS,
   nearlyFullDisk,
   ...NOTICE_DETECTORS,

@@ -10,9 +10,10 @@ import { groupsOf } from '../../model/collections.ts';
 import { instanceSubject } from '../../model/finding.ts';
 import { isUnhealthy, membersOf, suspectInstances } from '../../model/lookup.ts';
 import { activeMaintenance } from '../../model/maintenance-windows.ts';
+import { formatClock } from '../../model/text/durations.ts';
 import { plural } from '../../model/text/phrases.ts';
 import { isSystemOrJob, serviceByName, serviceTitle } from '../../model/topology/graph.ts';
-import { delaysOf } from '../signals/delays.ts';
+import { delaysOf, withInstances } from '../signals/delays.ts';
 import {
   errorSubject,
   explainingErrors,
@@ -108,4 +109,27 @@ export const loggedCause: Detector = {
         changeInterval: { fromMs: sinceMs, toMs: sinceMs },
       };
     }),
+};
+
+export const silentLog: Detector = {
+  kind: 'silent-log',
+  title: 'Log has stopped',
+  condition: 'A running service has logged a steady flow of lines, and then nothing for at least 20 s.',
+  role: 'anomaly',
+  detect: (cluster) =>
+    withInstances(cluster, cluster.facts.logErrors, ({ silences }) => silences)
+      .filter(
+        ({ instance, invocation }) => instance.verdict === 'ok' && invocation === instance.unit?.invocation,
+      )
+      .filter(({ instance }) => !isSystemOrJob(serviceByName(cluster.topology, instance.service)))
+      .map(({ instance, sinceMs, text }) => {
+        const location = `${serviceTitle(cluster.topology, instance.service)} on ${instance.node}`;
+        return {
+          subjects: [instanceSubject(instance)],
+          summary: `${location} has logged nothing since ${formatClock(sinceMs, cluster.options.timeZone ?? 0)}, after a steady flow.`,
+          impact: 'It may hang, or have no more work.',
+          detail: text && `its last line: ${messageOf(text)}`,
+          sinceMs,
+        };
+      }),
 };

@@ -226,6 +226,7 @@ export const NODE_DETECTORS: readonly Detector[] = [
     title: 'Node unreachable',
     condition: 'Neither the checks nor ssh get any response from a node.',
     hidesInstances: true,
+    isLostNode: true,
     notifyAfterMs: 5000,
     detect: unreachableNodes,
   },

@@ -136,10 +136,14 @@ const missingData = (cluster: ClusterHealth): Partial<Detection> | undefined => 
     reason?.kind === 'node-unread' ? name : [],
   );
   if (instances.size > 0 && unreadNodes.length === 0 && !hasServiceIn(cluster, 'unknown')) return undefined;
+  // A warning says more than that the first answers are awaited.
+  const isFirstPoll =
+    unreadNodes.length === 0 &&
+    instancesIn(cluster, 'unknown').every(({ reason }) => reason?.kind === 'unseen');
   return {
     subjects: [...instancesIn(cluster, 'unknown').map(instanceSubject), ...unreadNodes.map(nodeSubject)],
     verdict: 'unknown',
-    priority: 'no-data',
+    priority: isFirstPoll ? 'unconfirmed' : 'no-data',
     summary: missingDataText(cluster, unreadNodes),
     overridesMatrix: true,
     detail: unreadNodes.length > 0 && topology.missing ? gapSentence(topology.missing) : undefined,

@@ -23,7 +23,7 @@ import { instanceSubject, nodeSubject } from '../../model/finding.ts';
 import { logLinesOn, membersOf, unitOn } from '../../model/lookup.ts';
 import type { CrashSeries, LogLine } from '../../model/observation.ts';
 import { listNames, listNodes } from '../../model/text/name-lists.ts';
-import { serviceByUnit } from '../../model/topology/graph.ts';
+import { serviceByUnit, serviceTitle } from '../../model/topology/graph.ts';
 import { elapsedOnNode, isCrashing, RESTARTS_TO_LOOP } from '../../model/unit-state.ts';
 import { stoppedAtSameTime } from '../health/unit-verdict.ts';
 import { failedText } from '../reasons/unit-reasons.ts';
@@ -145,11 +145,28 @@ const describeSeries = (series: FaultSeries, cluster: ClusterHealth): Detection 
   };
 };
 
+/** One crash proves no fault. But the unit has to run for this long before it counts as healthy again, ms. */
+const PROBATION_MS = 60_000;
+
+const describeFirstCrash = (instance: InstanceState, cluster: ClusterHealth): Detection | [] => {
+  const { node, service, unit, verdict } = instance;
+  if (unit?.crashes?.count !== 1 || verdict !== 'ok' || unit.crashes.lastMs < AFTER_BOOT_GRACE_MS) return [];
+  const sinceMs = localTimeAt(cluster.facts.clocks.get(node) ?? [], unit.crashes.lastMs) ?? 0;
+  if (cluster.atMs - sinceMs >= PROBATION_MS) return [];
+  return {
+    subjects: [instanceSubject(instance)],
+    role: 'anomaly',
+    summary: `${serviceTitle(cluster.topology, service)} has just crashed on ${node}, and systemd has restarted it.`,
+    impact: 'It works at this moment. It is not known yet whether it crashes again.',
+    sinceMs: Math.floor(sinceMs / 1000) * 1000,
+  };
+};
+
 export const recurring: Detector = {
   kind: 'recurring',
   title: 'Intermittent fault',
   condition:
-    'In short succession, a unit has crashed at least twice, or a restart, a reboot or another cause has occurred at least three times.',
+    'In short succession, a unit has crashed at least twice, or a restart, a reboot or another cause has occurred at least three times. A first crash is an anomaly for a minute.',
   isBetweenEpisodes: true,
   suggestsUndo: true,
   detect: (cluster, history) => {
@@ -160,6 +177,7 @@ export const recurring: Detector = {
     const isObserved = ({ services }: FaultSeries): boolean =>
       services.length === 0 || services.some((name) => membersOf(cluster, name).some(({ stale }) => !stale));
     return [
+      ...[...cluster.instances.values()].flatMap((instance) => describeFirstCrash(instance, cluster)),
       ...[...crashSeries(cluster), ...recurringSeries]
         .filter(isObserved)
         .map((series) => describeSeries(series, cluster)),

@@ -12,10 +12,11 @@ import { instancesAmong, isSystemdSilent, suspectInstances } from '../../model/l
 import { sentenceList } from '../../model/text/phrases.ts';
 import { serviceTitle } from '../../model/topology/graph.ts';
 import { isUp } from '../../model/unit-state.ts';
+import { isDrained } from '../health/backends.ts';
 import { showsDirectFault } from '../health/blocked.ts';
-import { isLostPage, isRefusal } from '../health/check-verdict.ts';
+import { isLostPage } from '../health/check-verdict.ts';
 import { failingFronts } from '../health/front-checks.ts';
-import { readRunningLog } from '../signals/log-errors.ts';
+import { loggedBackends, readRunningLog } from '../signals/log-errors.ts';
 import { withObstacles } from '../steps/obstacles.ts';
 import type { Proposal } from '../steps/proposal.ts';
 import {
@@ -131,16 +132,19 @@ export const CHECK_DETECTORS: readonly Detector[] = [
     condition: 'A proxy runs, but its page fails or one of its backends has no server.',
     isTransient: true,
     matches: (instance, cluster) => {
-      const { reason, lost } = failingFronts(instance)[0] ?? {};
+      const { reason, lost, clientFailure } = failingFronts(instance)[0] ?? {};
       const mayBeProxyFault =
         isLostPage(reason) || (reason?.kind === 'no-answer' && reason.failure !== 'timeout');
       if (instance.verdict !== 'degraded' || reason === undefined || mayBeProxyFault) return false;
+      const isSelfInflicted =
+        clientFailure === 'drained' ||
+        loggedBackends(cluster, instance)?.some((one) => lost?.backends.includes(one.name) && isDrained(one));
       return {
         reason,
         ...(lost && lost.sinceMs < cluster.facts.startedAtMs && { brokeAtMs: lost.sinceMs }),
         mayBeEffect: true,
-        // A load balancer's status table or log says why a backend is down. A failing page gives no reason.
-        isUnexplained: reason.kind !== 'response' || isRefusal(reason),
+        // A balancer only reports its dead servers. It is the cause if it has taken them out itself.
+        isUnexplained: !isSelfInflicted,
         advice: ({ nodes }) => `check the servers behind ${instance.service} on ${nodes}`,
       };
     },

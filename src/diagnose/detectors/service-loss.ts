@@ -13,6 +13,7 @@ import type { Reason } from '../../model/reason.ts';
 import { nodesPhrase } from '../../model/text/name-lists.ts';
 import { plural, sentenceList } from '../../model/text/phrases.ts';
 import { serviceTitle } from '../../model/topology/graph.ts';
+import { isTriggeredOneshot } from '../../model/unit-state.ts';
 import { isVoter, isVoting } from '../../model/votes.ts';
 import { isNotServing, isPrimaryLost, isRefusing, reportsRefusal } from '../health/check-verdict.ts';
 import { frontFailingEverywhere, hasHangingPages } from '../health/front-checks.ts';
@@ -105,7 +106,10 @@ const noMemberServes = (
   const downMembers = members.filter(({ verdict }) => verdict === 'down');
   const failingMembers = downMembers.length > 0 ? downMembers : members;
   const { reason = service.reason, nodes: nodesWithReason } = mainReasonOf(failingMembers);
-  const explanation = reason?.kind === 'stopped-with-dependency' ? shortText(reason) : reasonText(reason);
+  // The pages of one server begin and cease to fail one by one, which must not change the headline.
+  const pageReason = members.every(isRefusing) ? frontFailingEverywhere(members)?.reason : undefined;
+  const explanation =
+    reason?.kind === 'stopped-with-dependency' ? shortText(reason) : reasonText(pageReason ?? reason);
   const predicate = members.every(isRefusing) || failingMembers.every(hasHangingPages) ? 'fails' : 'is down';
   return {
     summary: ({ obstacle }) => {
@@ -152,8 +156,10 @@ const describeLoss = (service: ServiceState, cluster: ClusterHealth): LossDescri
   }
   const members = membersOf(cluster, name);
   const leaders = concurrentLeadersOf(service);
-  // An outage counts as degraded while the configured user requests succeed. Two leaders lose data even then.
-  const severity = leaders.length === 0 && doRequestsWork(cluster) ? 'degraded' : 'down';
+  // An outage counts as degraded while the configured user requests succeed, and so does a failed timer job.
+  // Two leaders lose data even then.
+  const isMinor = doRequestsWork(cluster) || members.every(({ unit }) => unit && isTriggeredOneshot(unit));
+  const severity = leaders.length === 0 && isMinor ? 'degraded' : 'down';
   if (quorum?.status === 'lost') return { verdict: severity, ...quorumLost(title, members, quorum) };
   if (quorum && service.clusters) {
     const summary = separateClustersSentence(title, service.clusters);

@@ -8,7 +8,6 @@ import { statusFaultOf } from '../../facts/health-response.ts';
 import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
 import type { Group } from '../../model/collections.ts';
 import { groupsOf } from '../../model/collections.ts';
-import type { FaultSeries } from '../../model/fault-series.ts';
 import { instanceSubject } from '../../model/finding.ts';
 import { instancesAmong } from '../../model/lookup.ts';
 import { listNodes } from '../../model/text/name-lists.ts';
@@ -29,9 +28,6 @@ import {
 } from '../signals/waits.ts';
 import { lastResortRestarts } from '../steps/proposal.ts';
 import type { Detection, Detector } from './detector.ts';
-
-/** A stall is mentioned for this many ms after its end, because workers that time out together empty the queue. */
-const RELAPSE_MS = 30_000;
 
 /** A stall may have begun this long before it was first measured, ms. */
 const ONSET_UNCERTAINTY_MS = 30_000;
@@ -80,7 +76,7 @@ const describeWait = (hops: Group<Hop>, cluster: ClusterHealth): Detection => {
     why: [hopsText(hops, cluster), describedDelaysAt(instances, cluster)[0]?.text]
       .filter(Boolean)
       .join(', and '),
-    summary: `${titleOf(callers, cluster)} is waiting for ${peerText}.`,
+    summary: `${serviceTitle(cluster.topology, first.from.service)} is waiting for ${peerText}.`,
     // The time may be spent behind a Unix socket, which has no timers.
     isUnexplained:
       first.to !== undefined &&
@@ -108,15 +104,6 @@ const describeSlowInstances = (delays: Group<Delay>, cluster: ClusterHealth): De
     isUnexplained: true,
   };
 };
-
-const describeEndedStall = (
-  { subjects, services: [name = ''], why }: FaultSeries,
-  cluster: ClusterHealth,
-): Detection => ({
-  subjects,
-  role: 'anomaly',
-  summary: `${serviceTitle(cluster.topology, name)} was stalled a moment ago, and may stall again: ${why}.`,
-});
 
 /**
  * Whether the instance is healthy, or its checks fail in a way that a wait could explain. An instance that refuses
@@ -173,14 +160,7 @@ export const stalledService: Detector = {
   isTransient: true,
   isCandidate: true,
   delaysCallers: true,
-  detect: (cluster, series) => {
-    const recentStall = series.find(
-      ({ kind, endedMs = cluster.atMs }) => kind === 'stalled' && cluster.atMs - endedMs < RELAPSE_MS,
-    );
-    return recentStall && delaysOf(cluster).length === 0
-      ? [describeEndedStall(recentStall, cluster)]
-      : presentStalls(cluster);
-  },
+  detect: presentStalls,
   inspect: readRunningLog,
   steps: (cause, cluster) =>
     cause.advice ? [] : lastResortRestarts(cause, cluster, instancesAmong(cluster, cause.subjects)),

@@ -5,7 +5,6 @@
  * enough requests have failed, and `extra` if the usual requests still succeed.
  */
 
-import { INTERVAL_MS } from '../../analyse/request-history.ts';
 import { isServerError } from '../../logs/access/outcome.ts';
 import type { ClusterHealth } from '../../model/cluster.ts';
 import { instanceSubject } from '../../model/finding.ts';
@@ -13,10 +12,13 @@ import { formatClock } from '../../model/text/durations.ts';
 import { formatRate, formatShare } from '../../model/text/quantities.ts';
 import { serviceTitle } from '../../model/topology/graph.ts';
 import type { ServiceName } from '../../model/topology.ts';
+import { asSentence } from '../impact/user-impact.ts';
 import type { FailingRequests } from '../signals/requests.ts';
 import {
+  failedShareOf,
+  failingPathsText,
   failingRequests,
-  failingRequestsText,
+  failingShareText,
   failuresText,
   instanceTraffic,
   isOnlySlow,
@@ -26,13 +28,27 @@ import {
 import { readLogAdvice } from '../steps/proposal.ts';
 import type { Detection, Detector } from './detector.ts';
 
-/** Failures of at least this share of an instance's requests in 30 s are reported before they are known to last. */
+/** Failures of at least this share of an instance's requests in 30 s are reported, even if they are no outage. */
 const MIN_REPORTED_SHARE = 0.05;
+/** From this share of server errors on, an instance is not called healthy, whoever has sent the requests. */
+const UNHEALTHY_SHARE = 0.1;
 /** From this share on, the failures of a single client replace "healthy", although they raise no alarm. */
 const MOST_REQUESTS = 0.5;
 
 /** Requests may have begun to fail this long before the first failure was counted, ms. */
 const ONSET_UNCERTAINTY_MS = 10_000;
+
+/** A path is lost if this share of its requests fails on every instance. */
+const LOST_PATH_SHARE = 0.9;
+
+/** Whether a path that used to work fails for everybody. A shop without its checkout is down, however few call it. */
+const hasLostPath = ({ service, failures }: FailingRequests, cluster: ClusterHealth): boolean => {
+  const allPaths = (trafficByService(cluster).get(service) ?? []).flatMap(({ paths = [] }) => paths);
+  return failures.some(({ path, novelty }) => {
+    const shares = allPaths.flatMap((one) => (one.path === path ? one.errorShare : []));
+    return path !== '' && novelty === 'new' && shares.length > 0 && Math.min(...shares) >= LOST_PATH_SHARE;
+  });
+};
 
 const describeFailing = (failing: FailingRequests, cluster: ClusterHealth): Detection => {
   const { share, sinceMs, failures } = failing;
@@ -40,9 +56,12 @@ const describeFailing = (failing: FailingRequests, cluster: ClusterHealth): Dete
   const instances = [...new Set(failures.map(({ instance }) => instance))];
   return {
     subjects: instances.map(instanceSubject),
-    verdict: share >= OUTAGE_SHARE && !isOnlySlow(failing) ? 'down' : 'degraded',
+    verdict:
+      (share >= OUTAGE_SHARE || hasLostPath(failing, cluster)) && !isOnlySlow(failing) ? 'down' : 'degraded',
     priority: 'no-contact',
-    summary: `${failingRequestsText(failing, cluster)}.`,
+    // The paths and nodes change with every reading, so they are not part of the headline.
+    summary: `${failingShareText(failing, cluster)}.`,
+    impact: `${asSentence(failingPathsText(failing, cluster))}.`,
     reason: { kind: 'warning', text: `${formatShare(share)} ${label}`, label },
     advice: readLogAdvice(instances),
     isUnexplained: true,
@@ -76,22 +95,24 @@ export const silentServices = (cluster: ClusterHealth): readonly ServiceName[] =
 
 /** Reports requests that have just begun to fail. A restart causes that too, so it is only an anomaly at first. */
 const describeFirstErrors = (cluster: ClusterHealth): readonly Detection[] =>
-  (failingRequests(cluster).length > 0 ? [] : instanceTraffic(cluster)).flatMap((traffic) => {
-    const { instance, atMs, failedShare } = traffic;
-    const errors = traffic.failures.filter(
-      ({ novelty, outcome, isSurprising, lastMs }) =>
-        novelty === 'suspected' && isSurprising && isServerError(outcome) && atMs - lastMs < INTERVAL_MS,
-    );
-    if (errors.length === 0 || failedShare < MIN_REPORTED_SHARE) return [];
-    const location = `${serviceTitle(cluster.topology, instance.service)} on ${instance.node}`;
-    const text = failuresText(errors);
-    const summary = `Requests have just begun to fail: ${text} (${location}).`;
-    return {
-      subjects: [instanceSubject(instance)],
-      summary,
-      impact: 'It is not known yet whether that lasts.',
-    };
-  });
+  (failingRequests(cluster).length > 0 ? [] : [...trafficByService(cluster)]).flatMap(
+    ([service, members]) => {
+      const failures = members.flatMap(({ instance, failures }) =>
+        failures
+          .filter(
+            ({ novelty, outcome, spared = 0 }) =>
+              novelty === 'suspected' && isServerError(outcome) && spared < 1,
+          )
+          .filter(({ hasNeverWorked, isSurprising }) => isSurprising || !hasNeverWorked)
+          .map((failure) => ({ ...failure, instance })),
+      );
+      if (failures.length === 0) return [];
+      const sinceMs = Math.min(...failures.map((failure) => failure.sinceMs));
+      const failing = { service, failures, sinceMs, share: failedShareOf(members), hasStopped: false };
+      const { subjects, summary, impact } = describeFailing(failing, cluster);
+      return { subjects, summary, sinceMs, impact: `${impact} It is not known yet whether that lasts.` };
+    },
+  );
 
 /** Server errors that are no outage, because the path has never worked or its usual requests still succeed. */
 const describeOtherErrors = (cluster: ClusterHealth): readonly Detection[] =>
@@ -105,7 +126,7 @@ const describeOtherErrors = (cluster: ClusterHealth): readonly Detection[] =>
       : 'the log shows no earlier success';
     const text = failuresText(errors);
     const subjects = [instanceSubject(instance)];
-    if (failedShare < OUTAGE_SHARE || errors.every(({ outcome }) => outcome === 'abandoned'))
+    if (failedShare < UNHEALTHY_SHARE || errors.every(({ outcome }) => outcome === 'abandoned'))
       return { subjects, summary: `${instance.id}: ${text}, but ${mitigation}` };
     // An overload looks like a vulnerability scanner in the log, so this is an anomaly and raises no alarm.
     const summary = `${formatShare(failedShare)} of requests fail on ${instance.node}: ${text}, but ${mitigation}.`;
@@ -113,6 +134,7 @@ const describeOtherErrors = (cluster: ClusterHealth): readonly Detection[] =>
       subjects,
       role: 'anomaly',
       summary,
+      sinceMs: Math.min(...errors.map(({ sinceMs }) => sinceMs)),
       impact: 'It is not known whether users sent these requests.',
     };
   });
@@ -151,15 +173,14 @@ export const TRAFFIC_DETECTORS: readonly Detector[] = [
   {
     kind: 'early-request-errors',
     title: 'Requests begin to fail',
-    condition:
-      'At least 5 % of the requests of an instance have just failed, which is not yet known to last.',
+    condition: 'Requests that usually succeed have just failed, which is not yet known to last.',
     role: 'anomaly',
     detect: describeFirstErrors,
   },
   {
     kind: 'no-requests',
     title: 'Traffic has stopped',
-    condition: 'A service with steady traffic has logged no request for at least 20 s.',
+    condition: 'A service with steady traffic has logged no request for at least 15 s.',
     role: 'anomaly',
     detect: describeSilence,
   },

@@ -25,7 +25,7 @@ export const backendsOf = (readings: readonly BalancerReading[] | undefined, uni
   )?.backends;
 
 /** Whether an operator has put all unusable servers into maintenance. Only such a state has no logged reason. */
-const isDrained = ({ unusable }: Backend): boolean =>
+export const isDrained = ({ unusable }: Backend): boolean =>
   unusable.length > 0 &&
   unusable.every(({ state, reason }) => state === 'maintenance' && reason === undefined);
 

@@ -13,7 +13,6 @@ import { instancesAmong, membersOf } from '../../model/lookup.ts';
 import { listNames, listNodes, nodesPhrase } from '../../model/text/name-lists.ts';
 import { serviceTitle } from '../../model/topology/graph.ts';
 import type { Detected, Detection, SubjectNames, Template } from '../detectors/detector.ts';
-import { recoversAfter } from '../health/blocked.ts';
 import { hasHangingPages } from '../health/front-checks.ts';
 import { asSentence } from '../impact/user-impact.ts';
 import { taggedNodes } from '../reasons/cause-text.ts';
@@ -145,16 +144,6 @@ const commonExplanation = (group: readonly Detection[]) => {
   };
 };
 
-/** The dependency that has just come back, if all services of a transient cause are still recovering from its loss. */
-const recoveredDependency = (
-  { detector }: Detected,
-  { role, services }: Extent,
-  cluster: ClusterHealth,
-): Finding['recoveringAfter'] =>
-  role === 'cause' && detector.isTransient
-    ? unanimous(services.map((name) => recoversAfter(cluster.services.get(name))))
-    : undefined;
-
 const idOf = (
   { detector: { kind }, episodeKind }: Detected,
   { subjects }: Extent,
@@ -212,7 +201,6 @@ export const buildFinding = (
     summary: fillTemplate(summary, names),
     where: location,
     advice: adviceOf(first, names, explanation.why),
-    recoveringAfter: recoveredDependency(first, extent, cluster),
     explains: [],
     causedBy,
   };

@@ -21,13 +21,16 @@ import { delaysOf } from '../signals/delays.ts';
 import { explanationOf } from '../signals/log-errors.ts';
 import { buildFinding, commonLogLine } from './build-finding.ts';
 import type { Edge } from './graph.ts';
+import { cutsOffPrimary } from './lost-primary.ts';
 import { needsCause } from './members.ts';
 import { groupEqualDetections } from './merge.ts';
 import type { Cause } from './recurrence.ts';
 import { joinEpisodes } from './recurrence.ts';
-import type { CausalGraph, Vertex } from './rules.ts';
-import { causalGraph, subjectOfVertex } from './rules.ts';
+import type { CausalGraph } from './rules.ts';
+import { causalGraph } from './rules.ts';
 import { withSuspects } from './suspects.ts';
+import type { Vertex } from './vertex.ts';
+import { subjectOfVertex } from './vertex.ts';
 
 /** Adds the log line, obstacle and guess that the detector's `inspect` finds, where all subjects agree on them. */
 const withLogEvidence = (detection: Detected, cluster: ClusterHealth): Detected => {
@@ -103,6 +106,11 @@ const withEffects = (
     priority: isSoleCause && sources[0]?.mayBeLocal ? 'doubtful-outage' : finding.priority,
     causesOutage: outages.length > 0,
     explains: explainedInstances.flatMap(({ id }) => (subjects.has(id) ? [] : id)),
+    ...(cutsOffPrimary(finding, cluster) && {
+      verdict: 'down',
+      impact: finding.impact ?? 'This is the primary, so writes may fail or hang.',
+      overridesMatrix: true,
+    }),
   };
 };
 

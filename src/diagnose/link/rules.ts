@@ -12,11 +12,11 @@
 
 import { isCausedByPeer } from '../../facts/health-response.ts';
 import { messageOf } from '../../logs/message.ts';
-import type { ClusterHealth, InstanceState, ServiceState, StepState } from '../../model/cluster.ts';
-import type { Basis, Subject } from '../../model/finding.ts';
-import { instanceSubject, serviceSubject, stepSubject, subjectName } from '../../model/finding.ts';
+import type { ClusterHealth, InstanceState, ServiceState } from '../../model/cluster.ts';
+import type { Basis } from '../../model/finding.ts';
+import { hasSubject, instanceSubject, nodeSubject, stepSubject, subjectName } from '../../model/finding.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import { instanceAt, isNodeUnreachable, isUnhealthy, membersOf } from '../../model/lookup.ts';
+import { instanceAt, isNodeUnreachable, isUnhealthy, membersOf, nodeAtAddress } from '../../model/lookup.ts';
 import { maintenanceFor } from '../../model/maintenance-windows.ts';
 import { sentenceList } from '../../model/text/phrases.ts';
 import { allHardDependencies } from '../../model/topology/graph.ts';
@@ -36,11 +36,9 @@ import { hopsByAwaitedInstance, hopsText, waitStates } from '../signals/waits.ts
 import { createGraph, type Lead, type Rule } from './graph.ts';
 import { culpritsOf, hasTooFewPeers, mostCommonCause, needsCause } from './members.ts';
 import { onsetOf } from './onset.ts';
-import { isTooEarly, isTooLate, namesInstance } from './relations.ts';
+import { isTooEarly, isTooLate, mentionsIn, namesInstance } from './relations.ts';
+import { isDetection, isInstance, isService, isStepVertex, type StepVertex, type Vertex } from './vertex.ts';
 
-type StepVertex = { readonly step: StepState; readonly node: NodeName };
-/** An instance, a service, a boot step on one node, or a detection. */
-export type Vertex = InstanceState | ServiceState | StepVertex | Detected;
 type Leads = readonly Lead<Vertex>[];
 
 type Context = {
@@ -262,6 +260,8 @@ const failingDependency: LeadFinder<InstanceState> = (instance, context) => {
     const service = cluster.services.get(dependency.service);
     // A dependency that is wholly unavailable is blamed, unless it is only guessed and the log gives another reason.
     if (!isServing(service)) return !isGuess || !hasOtherReason;
+    // No other member does the work of a primary, so its callers' errors are symptoms of its fault.
+    if (dependency.fixedRole === 'primary') return true;
     // The service still works. One failing member is not blamed if a quorum covers for it, or if its stop is planned.
     return (
       !hasOtherReason &&
@@ -301,6 +301,22 @@ const serviceInLog: LeadFinder<InstanceState> = (instance, context) => {
     if (to) return [{ to, evidence: `${error.name} logs: ${messageOf(error.text)}` }];
   }
   return [];
+};
+
+/** A lost node for which the instance waits, or which its errors name. The services there may never have been seen. */
+const lostPeer: LeadFinder<InstanceState> = (instance, context) => {
+  const { cluster, causes } = context;
+  const to = causes.find(({ detector }) => detector.isLostNode);
+  if (to === undefined || !mayBeHurtByDependency(instance, cluster)) return [];
+  const isLost = (node = ''): boolean => hasSubject(to, nodeSubject(node));
+  const hop = waitStates(cluster)
+    .get(instance)
+    ?.hops.find(({ wait }) => isLost(nodeAtAddress(cluster, wait.host, instance.node)));
+  if (hop !== undefined) return [{ to, evidence: hopsText([hop], cluster) }];
+  const error = relatedErrors(instance, context).find(
+    (one) => isAboutConnection(one) && mentionsIn(one, cluster).nodes.some(isLost),
+  );
+  return error ? [{ to, evidence: `${error.name} logs: ${messageOf(error.text)}` }] : [];
 };
 
 /** An error in the log. An instance that has a detection of its own quotes its errors there. */
@@ -348,6 +364,7 @@ const INSTANCE_RULES: RuleTable<InstanceState> = [
   ['same-group', missingQuorum],
   ['same-node', networkOfNode],
   ['dependency', diskOfDependency],
+  ['dependency', lostPeer],
   ['direct', definiteFault],
   ['observed-wait', slowNetworkPath],
   ['observed-wait', observedWaits],
@@ -394,16 +411,12 @@ const SYMPTOM_RULES: RuleTable<Detected> = [
   ],
 ];
 
-const isInstance = (vertex: Vertex): vertex is InstanceState => 'checks' in vertex;
-const isService = (vertex: Vertex): vertex is ServiceState => 'instances' in vertex;
-const isStepVertex = (vertex: Vertex): vertex is StepVertex => 'step' in vertex;
-const isDetection = (vertex: Vertex): vertex is Detected => 'detector' in vertex;
-
-/** The subject that a vertex stands for; undefined for a detection. */
-export const subjectOfVertex = (vertex: Vertex): Subject | undefined => {
-  if (isInstance(vertex)) return instanceSubject(vertex);
-  if (isService(vertex)) return serviceSubject(vertex.name);
-  return isStepVertex(vertex) ? stepSubject(vertex.step, vertex.node) : undefined;
+/** The tables by the kind of effect that they explain. `npm run score -- --ablate` switches their rules off in turn. */
+export const RULE_TABLES = {
+  instance: INSTANCE_RULES,
+  service: SERVICE_RULES,
+  step: STEP_RULES,
+  symptom: SYMPTOM_RULES,
 };
 
 const indexBy = <Key>(causes: readonly Detected[], keysOf: (one: Detected) => readonly Key[] | undefined) => {
@@ -466,10 +479,10 @@ export const causalGraph = (causes: readonly Detected[], cluster: ClusterHealth)
   const roots = new Set<Vertex>(causes);
   const graph = createGraph<Vertex, Detected>({
     rules: [
-      ...rulesFor(isInstance, INSTANCE_RULES),
-      ...rulesFor(isService, SERVICE_RULES),
-      ...rulesFor(isStepVertex, STEP_RULES),
-      ...rulesFor(isDetection, SYMPTOM_RULES),
+      ...rulesFor(isInstance, RULE_TABLES.instance),
+      ...rulesFor(isService, RULE_TABLES.service),
+      ...rulesFor(isStepVertex, RULE_TABLES.step),
+      ...rulesFor(isDetection, RULE_TABLES.symptom),
     ],
     isRoot: (vertex): vertex is Detected => roots.has(vertex),
     rootsInCycle: (vertex) => (isInstance(vertex) ? [detectionAt(vertex, context) ?? []].flat() : []),

@@ -16,7 +16,7 @@ import { showsDirectFault } from '../health/blocked.ts';
 import { slowLimitMs } from '../health/check-verdict.ts';
 import { dependencyPaths } from './dependencies.ts';
 import { entryPointStates, instancesBehind } from './entry-points.ts';
-import { failingRequests, isTimeout, trafficByService, trafficText } from './requests.ts';
+import { failingRequests, instanceTraffic, isTimeout, trafficByService, trafficText } from './requests.ts';
 
 /** A sign of slowness at one instance. */
 export type Delay = {
@@ -40,9 +40,9 @@ export type Delay = {
 
 /** A check has slowed down if `samples` answers in a row take `factor` times as long, and at least `leastMs`. */
 export const SLOWER_CHECK = { samples: 6, factor: 8, leastMs: 250 };
-const MIN_ABANDONED_CLIENTS = 3;
-/** Calls are unusual if they keep waiting `eachMs` during `lastingMs`. */
-const UNUSUAL_CALLS = { eachMs: 1000, lastingMs: 10_000 };
+export const MIN_ABANDONED_CLIENTS = 3;
+/** Calls are unusual if they keep waiting `eachMs` during `lastingMs`, or as soon as one has waited `onceMs`. */
+const UNUSUAL_CALLS = { eachMs: 1000, lastingMs: 10_000, onceMs: 4000 };
 const MIN_COMPARED_REQUESTS = 20;
 
 /** The entries of a fact about units, each with its instance. Nodes that cannot be read are left out. */
@@ -94,12 +94,18 @@ const servesRequests = ({ service, checks }: InstanceState, cluster: ClusterHeal
 
 const abandonedDelays = (cluster: ClusterHealth): readonly Delay[] =>
   withInstances(cluster, cluster.facts.waits, ({ abandoned }) => abandoned)
-    .filter(({ count }) => count >= MIN_ABANDONED_CLIENTS)
+    .filter(
+      ({ count, instance }) =>
+        count >= MIN_ABANDONED_CLIENTS || (count > 1 && hasBaseline(cluster, instance)),
+    )
     .map(({ instance, count, port, sinceMs }) => ({
       instance,
       source: 'abandoned',
       // The clients of a long poll leave without an answer, too.
-      isHarmful: hasBaseline(cluster, instance) && !servesRequests(instance, cluster),
+      isHarmful:
+        count >= MIN_ABANDONED_CLIENTS &&
+        hasBaseline(cluster, instance) &&
+        !servesRequests(instance, cluster),
       text: `${count} clients of port ${port} have given up without an answer`,
       sinceMs,
     }));
@@ -229,17 +235,30 @@ const slowerThanPeers = (cluster: ClusterHealth): readonly Delay[] =>
 
 /**
  * One sign for each peer for which several connections of a service keep waiting, while none gets a prompt answer. A
- * single connection may be that of a worker whose queue has run empty.
+ * single connection may be that of a worker whose queue has run empty. Prompt answers do not excuse three long waits.
  */
 const callDelays = (cluster: ClusterHealth): readonly Delay[] =>
   withInstances(cluster, cluster.facts.waits, ({ waits, hasBaseline }) => (hasBaseline ? waits : []))
     .filter(({ instance }) => !isSystemOrJob(serviceByName(cluster.topology, instance.service)))
     .filter(
-      ({ connections = 0, waitMs = 0, hasProgress }) =>
-        connections > 1 && waitMs >= UNUSUAL_CALLS.eachMs && !hasProgress,
+      ({ count, connections = 0, waitMs = 0, hasProgress }) =>
+        connections > 1 &&
+        waitMs >= UNUSUAL_CALLS.eachMs &&
+        (!hasProgress || (count > 2 && waitMs >= UNUSUAL_CALLS.onceMs)),
     )
-    .filter(({ sinceMs = 0, lastMs = 0 }) => lastMs - sinceMs >= UNUSUAL_CALLS.lastingMs)
+    .filter(
+      ({ sinceMs = 0, lastMs = 0, waitMs = 0 }) =>
+        lastMs - sinceMs >= UNUSUAL_CALLS.lastingMs || waitMs >= UNUSUAL_CALLS.onceMs,
+    )
     .map(({ instance, sinceMs = 0 }) => ({ instance, source: 'calls', isHarmful: false, sinceMs }));
+
+/** The instances whose slowest requests take many times as long as before, although none counts as slow yet. */
+const slowerTails = (cluster: ClusterHealth): readonly Delay[] =>
+  instanceTraffic(cluster).flatMap(({ instance, p95Ms = 0, slowTail }): Delay | [] => {
+    if (slowTail === undefined) return [];
+    const text = `its p95 is ${formatLatency(p95Ms)}, compared with ${formatLatency(slowTail.usualMs)} before`;
+    return { instance, source: 'latency', isHarmful: false, text, sinceMs: slowTail.sinceMs };
+  });
 
 const SOURCES = [
   queueDelays,
@@ -249,6 +268,7 @@ const SOURCES = [
   checkDelays,
   slowerChecks,
   slowerThanPeers,
+  slowerTails,
   callDelays,
 ];
 

@@ -5,6 +5,7 @@
  */
 
 import { isMuchSlower } from '../../analyse/request-durations.ts';
+import { INTERVAL_MS } from '../../analyse/request-history.ts';
 import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
 import { instanceAt, isSshUp, membersOf, oncePerCluster } from '../../model/lookup.ts';
 import { formatClock, formatLatency } from '../../model/text/durations.ts';
@@ -58,6 +59,8 @@ export type FailingRequests = {
   readonly service: ServiceName;
   readonly share: number;
   readonly sinceMs: number;
+  /** The latest readings have no failure, and the paths that failed are seen to succeed. */
+  readonly hasStopped: boolean;
   readonly failures: readonly (RequestFailure & { readonly instance: InstanceState })[];
 };
 
@@ -96,6 +99,17 @@ const isRelayedBy = (server: FailingRequests, proxy: FailingRequests, cluster: C
   return calls(proxy, server) || (hasSamePath && hasMoreInstances);
 };
 
+/** Failures have stopped once this many that were to be expected have not happened. */
+const SPARED_TO_STOP = 4;
+
+const hasStopped = (failures: FailingRequests['failures'], members: readonly InstanceTraffic[]): boolean => {
+  const isPast = ({ instance, lastMs }: FailingRequests['failures'][number]): boolean =>
+    members.some((one) => one.instance === instance && one.atMs - (one.quietMs ?? 0) - lastMs >= INTERVAL_MS);
+  return (
+    failures.every(isPast) && failures.reduce((sum, { spared = 0 }) => sum + spared, 0) >= SPARED_TO_STOP
+  );
+};
+
 /** The services whose requests fail, worst first. A proxy is left out if a service behind it reports the failures. */
 export const failingRequests = oncePerCluster((cluster): readonly FailingRequests[] => {
   const failing = [...trafficByService(cluster)].flatMap(([service, members]): FailingRequests | [] => {
@@ -109,12 +123,24 @@ export const failingRequests = oncePerCluster((cluster): readonly FailingRequest
         })),
     );
     const sinceMs = Math.min(...failures.map((failure) => failure.sinceMs));
-    return failures.length === 0 ? [] : { service, share: failedShareOf(members), sinceMs, failures };
+    return failures.length === 0
+      ? []
+      : {
+          service,
+          share: failedShareOf(members),
+          sinceMs,
+          failures,
+          hasStopped: hasStopped(failures, members),
+        };
   });
   return failing
     .filter((proxy) => !failing.some((server) => isRelayedBy(server, proxy, cluster)))
     .toSorted((failure, other) => other.share - failure.share);
 });
+
+/** Whether requests have failed until a moment ago, and succeed now. */
+export const haveFailuresStopped = (cluster: ClusterHealth): boolean =>
+  failingRequests(cluster).length > 0 && failingRequests(cluster).every((one) => one.hasStopped);
 
 /** Whether the outcome means that something has not answered in time. */
 export const isTimeout = ({ outcome }: RequestFailure): boolean =>
@@ -161,16 +187,25 @@ const durationText = (failing: FailingRequests, cluster: ClusterHealth): string 
   return `, ${formatLatency(ms)} instead of ${formatLatency(usualMs)}`;
 };
 
-/** "48 % of requests fail since 14:02: /checkout returns 502 (nginx on node02)". */
-export const failingRequestsText = (failing: FailingRequests, cluster: ClusterHealth): string => {
-  const { service, share, sinceMs, failures } = failing;
+/** "48 % of requests fail since 14:02". */
+export const failingShareText = (failing: FailingRequests, cluster: ClusterHealth): string => {
+  const { share, sinceMs, failures } = failing;
   const sinceText = formatClock(sinceMs, cluster.options.timeZone ?? 0).slice(0, 'HH:MM'.length);
+  const earlierNote = failures.some(({ mayBeOlder }) => mayBeOlder) ? ' or earlier' : '';
+  return `${formatShare(share)} of requests ${isOnlySlow(failing) ? 'are slow' : 'fail'} since ${sinceText}${earlierNote}`;
+};
+
+/** "/checkout returns 502 (nginx on node02)". */
+export const failingPathsText = (failing: FailingRequests, cluster: ClusterHealth): string => {
+  const { service, failures } = failing;
   const nodes = [...new Set(failures.map(({ instance }) => instance.node))];
   const location = `${serviceTitle(cluster.topology, service)} on ${nodesPhrase(nodes, cluster.nodes.size)}`;
-  const shareText = `${formatShare(share)} of requests ${isOnlySlow(failing) ? 'are slow' : 'fail'}`;
-  const earlierNote = failures.some(({ mayBeOlder }) => mayBeOlder) ? ' or earlier' : '';
-  return `${shareText} since ${sinceText}${earlierNote}: ${failuresText(failures)}${durationText(failing, cluster)} (${location})`;
+  return `${failuresText(failures)}${durationText(failing, cluster)} (${location})`;
 };
+
+/** "48 % of requests fail since 14:02: /checkout returns 502 (nginx on node02)". */
+export const failingRequestsText = (failing: FailingRequests, cluster: ClusterHealth): string =>
+  `${failingShareText(failing, cluster)}: ${failingPathsText(failing, cluster)}`;
 
 /** The traffic of the service that users call, which is taken to be the highest one that logs requests. */
 export const frontTraffic = (cluster: ClusterHealth) => {

@@ -73,14 +73,15 @@ const withEpisode = (series: FaultSeries | undefined, cause: Finding, nowMs: num
 
 /** Whether the cause counts as an episode. A start is no fault, and systemd counts the failures of units itself. */
 const isCounted = (cause: Finding): boolean => {
-  const { isStarting, hasUnitsDown, onlyQuotesLog } = detectorOf(cause);
-  // A cause that only quotes a log comes and goes as other records are chosen.
+  const { isStarting, isRecovery, hasUnitsDown, onlyQuotesLog } = detectorOf(cause);
+  // A cause that only quotes a log comes and goes as other records are chosen, and one with suspects as they do.
   return (
     !onlyQuotesLog &&
     !isStarting &&
     !hasUnitsDown &&
     cause.verdict !== 'unknown' &&
-    cause.recoveringAfter === undefined
+    !isRecovery &&
+    cause.suspects === undefined
   );
 };
 

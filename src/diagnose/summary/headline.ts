@@ -5,20 +5,21 @@
 
 import { lagText } from '../../facts/console-lag.ts';
 import type { CauseLabel, CauseParts, ClusterHealth, Headline } from '../../model/cluster.ts';
-import { pick, unanimous } from '../../model/collections.ts';
+import { pick } from '../../model/collections.ts';
 import type { Finding, Recurrence } from '../../model/finding.ts';
 import { causesOf, suspectsOf } from '../../model/finding.ts';
 import { formatAge, formatLatency } from '../../model/text/durations.ts';
+import { nodesPhrase } from '../../model/text/name-lists.ts';
 import { plural, sentenceList } from '../../model/text/phrases.ts';
-import { serviceTitle } from '../../model/topology/graph.ts';
-import type { Service, Topology } from '../../model/topology.ts';
+import type { Service } from '../../model/topology.ts';
 import { blindSpotSentence } from '../blind-spots.ts';
 import { detectorOf } from '../detectors/list.ts';
 import { watchedServices } from '../detectors/progress.ts';
+import { STRENGTH, strengthOf } from '../link/strength.ts';
 import { isFault } from '../rank.ts';
 import { causeText } from '../reasons/cause-text.ts';
 import { joinWithCommas } from '../reasons/row.ts';
-import { localFaultOfReason, shortText, soleCheckReason } from '../reasons/text.ts';
+import { localFaultOfReason } from '../reasons/text.ts';
 import { usersImpact } from './users.ts';
 
 type HeadlineTexts = Omit<Headline, 'verdict' | 'verdictWithoutMaintenance'>;
@@ -57,19 +58,6 @@ const healthyTexts = (cluster: ClusterHealth): HeadlineTexts => {
         : `All ${services.length} services on ${nodeCount} are healthy.`,
     evidenceLimits: caveats.join(' ') || undefined,
   };
-};
-
-/** "etcd is back, and Patroni is recovering: no leader." Undefined unless all causes recover after the same service. */
-const recoverySentence = (causes: readonly Finding[], topology: Topology): string | undefined => {
-  const recoveredService = unanimous(causes.map((cause) => cause.recoveringAfter));
-  if (recoveredService === undefined) return undefined;
-  const titles = [...new Set(causes.flatMap(({ services }) => services))].map((name) =>
-    serviceTitle(topology, name),
-  );
-  const isStarting = causes.every((cause) => detectorOf(cause).isStarting);
-  const predicate = `${titles.length === 1 ? 'is' : 'are'} ${isStarting ? 'starting' : 'recovering'}`;
-  const detail = isStarting || causes.length > 1 ? '' : shortText(soleCheckReason(causes[0]?.reason));
-  return `${serviceTitle(topology, recoveredService)} is back, and ${sentenceList(titles)} ${predicate}${detail && `: ${detail}`}.`;
 };
 
 /** "3 times in 4 m, last 20 s ago". */
@@ -139,13 +127,9 @@ const causeTexts = (
   const activeCauses = listedCauses.filter(
     (cause) => labelOf(cause, top) !== 'also' && !detectorOf(cause).isBetweenEpisodes && !cause.inMaintenance,
   );
-  const recovery = recoverySentence(causesOf(top), cluster.topology);
   const isUnexplained =
-    recovery === undefined &&
-    activeCauses.length > 0 &&
-    activeCauses.every((cause) => cause.isUnexplained && !cause.hasLoggedReason);
+    activeCauses.length > 0 && activeCauses.every((cause) => cause.isUnexplained && !cause.hasLoggedReason);
   return {
-    sentence: recovery ?? top.summary,
     cause: causeLine(namedCauses, parts.length - namedCauses.length),
     causeLabel: namedCauses[0]?.label,
     causes: parts,
@@ -175,6 +159,15 @@ const lineWithoutLinkedCause = (
   return { cause: top.role === 'warning' ? nextFinding?.summary : top.detail };
 };
 
+/** A lost quorum is too grave to give up the headline, so the nodes whose loss has caused it are named before it. */
+const faultSentence = (
+  { summary, priority, causedBy: [cause, ...otherCauses] }: Finding,
+  { nodes }: ClusterHealth,
+): string =>
+  priority === 'quorum-lost' && cause && otherCauses.length === 0 && strengthOf(cause) === STRENGTH.lostNode
+    ? `${nodesPhrase(cause.nodes, nodes.size)} ${cause.nodes.length === 1 ? 'is' : 'are'} unreachable. ${summary}`
+    : summary;
+
 /** The texts of the headline. `findings` are ranked, and `causes` have the most likely root first. */
 export const headlineTexts = (
   findings: readonly Finding[],
@@ -182,11 +175,11 @@ export const headlineTexts = (
   cluster: ClusterHealth,
 ): HeadlineTexts => {
   const [top] = findings;
-  const commonTexts = { localProblem: localProblemText(cluster), ...usersImpact(top, cluster) };
+  const commonTexts = { localProblem: localProblemText(cluster), ...usersImpact(findings, cluster) };
   if (top === undefined || top.role === 'notice')
     return { ...commonTexts, ...healthyTexts(cluster), cause: top?.summary };
   if (isFault(top) && causesOf(top).length > 0)
-    return { ...commonTexts, sentence: top.summary, ...causeTexts(top, causes, cluster) };
+    return { ...commonTexts, sentence: faultSentence(top, cluster), ...causeTexts(top, causes, cluster) };
   // The line below a warning or an anomaly shows the next problem of another kind.
   const nextFinding = findings.find(
     ({ role, kind, verdict }) => kind !== top.kind && role !== 'cause' && verdict !== 'unknown',

@@ -6,6 +6,7 @@
 import type { Cluster, ClusterHealth, Verdict } from '../../model/cluster.ts';
 import type { Finding } from '../../model/finding.ts';
 import { causesOf, instanceSubject, subjectName, suspectsOf } from '../../model/finding.ts';
+import type { Incident } from '../../model/incident.ts';
 import { maintenanceFor } from '../../model/maintenance-windows.ts';
 import { reuseIfEqual } from '../../model/structural-sharing.ts';
 import { worst } from '../health/rollup.ts';
@@ -59,6 +60,7 @@ const orderCauses = (findings: readonly Finding[]): readonly Finding[] => {
 /** Derives a cluster's summary from its ranked findings. Parts that equal those of `previous` are reused. */
 export const summarise = (
   rankedFindings: readonly Finding[],
+  incident: Incident | undefined,
   cluster: ClusterHealth,
   previous: Cluster | undefined,
 ): Omit<Cluster, keyof ClusterHealth> => {
@@ -75,13 +77,16 @@ export const summarise = (
   const warnings = findings.filter(({ role, verdict, isUnexplained }) =>
     role === 'warning' ? verdict === 'degraded' : role === 'anomaly' || (role === 'symptom' && isUnexplained),
   );
+  const texts = headlineTexts(findings, causes, cluster);
   const headline = {
     verdict: headerVerdictOf(findings),
     verdictWithoutMaintenance: verdictWithoutMaintenance(findings, cluster),
-    ...headlineTexts(findings, causes, cluster),
+    ...texts,
+    sentence: `${incident?.phase === 'unresolved' ? 'The repair has not helped so far. ' : ''}${texts.sentence}`,
   };
   return {
     findings,
+    incident: reuseIfEqual(previous?.incident, incident),
     verdict: verdictOf(findings),
     headline: reuseIfEqual(previous?.headline, headline),
     causes: reuseIfEqual(previous?.causes, causes),

@@ -15,7 +15,7 @@ import type {
 import type { Finding } from '../../model/finding.ts';
 import { causesOf } from '../../model/finding.ts';
 import { isNodeUnreachable, membersOf } from '../../model/lookup.ts';
-import { formatAge } from '../../model/text/durations.ts';
+import { formatAge, formatClock } from '../../model/text/durations.ts';
 import { plural } from '../../model/text/phrases.ts';
 import { serviceTitle } from '../../model/topology/graph.ts';
 import type { ServiceName } from '../../model/topology.ts';
@@ -27,7 +27,13 @@ import { asSentence, noImpactYetText, usersGuess, usersText } from '../impact/us
 import { isFault, isPeripheral } from '../rank.ts';
 import { shortText, soleCheckReason } from '../reasons/text.ts';
 import { entryPointsText } from '../signals/entry-points.ts';
-import { failingRequests, failingRequestsText, trafficText } from '../signals/requests.ts';
+import {
+  failingRequests,
+  failingRequestsText,
+  failingShareText,
+  haveFailuresStopped,
+  trafficText,
+} from '../signals/requests.ts';
 
 const NOT_KNOWN = 'The impact on users is not known.';
 
@@ -110,18 +116,35 @@ const fallbackImpact = (top: Finding, cluster: ClusterHealth): string | undefine
   return service ? serviceCapacityText(service, cluster) : clusterCapacityText(cluster);
 };
 
-/** The line about users, and the part of it that is a guess. `top` is the first finding, if there is one. */
+/** What the access logs show of failing requests; undefined if there are none. */
+const requestsText = (top: Finding | undefined, cluster: ClusterHealth): string | undefined => {
+  const [failing] = failingRequests(cluster);
+  if (failing && top?.summary === `${failingShareText(failing, cluster)}.`) return top.impact;
+  if (!haveFailuresStopped(cluster)) return failing && `${failingRequestsText(failing, cluster)}.`;
+  const lastMs = Math.max(
+    ...failingRequests(cluster).flatMap(({ failures }) => failures.map((one) => one.lastMs)),
+  );
+  return `No request has failed since ${formatClock(lastMs, cluster.options.timeZone ?? 0)}.`;
+};
+
+/** The first finding or, if that is a cause that states no impact, the first outage behind it that does. */
+const findingWithImpact = ([first, ...others]: readonly Finding[]): Finding | undefined => {
+  const isItsOutage = ({ verdict, impact, subjects, causedBy }: Finding): boolean =>
+    verdict === 'down' &&
+    impact !== undefined &&
+    subjects[0]?.kind === 'service' &&
+    causedBy.some(({ id }) => id === first?.id);
+  return first?.impact === undefined ? (others.find(isItsOutage) ?? first) : first;
+};
+
+/** The line about users, and the part of it that is a guess. `findings` are ranked. */
 export const usersImpact = (
-  top: Finding | undefined,
+  findings: readonly Finding[],
   cluster: ClusterHealth,
 ): Pick<Headline, 'users' | 'guess'> => {
-  const [failing] = failingRequests(cluster);
-  const failingText = failing && `${failingRequestsText(failing, cluster)}.`;
-  // The headline may already be that sentence.
-  const measuredImpact = [failingText !== top?.summary && failingText, entryPointsText(cluster)]
-    .filter(Boolean)
-    .join(' ');
-  if (measuredImpact !== '' || top === undefined || failing) return { users: measuredImpact || undefined };
+  const top = findingWithImpact(findings);
+  const measuredImpact = [requestsText(top, cluster), entryPointsText(cluster)].filter(Boolean).join(' ');
+  if (measuredImpact !== '' || top === undefined) return { users: measuredImpact || undefined };
   if (top.role === 'anomaly')
     return { users: top.impact ?? `Nothing else shows a fault. ${trafficText(cluster) ?? NOT_KNOWN}` };
   if (top.role === 'warning' && top.verdict === 'degraded')

@@ -15,7 +15,9 @@ import { reasonCell } from '../reasons/text.ts';
 /** Whether the finding is a problem of its subjects that their health checks do not show. */
 const degradesSubjects = ({ role, verdict, reason, isUnexplained }: Finding): boolean => {
   if (role === 'cause') return reason?.kind === 'warning';
-  return role === 'warning' ? verdict === 'degraded' : role === 'symptom' && isUnexplained === true;
+  return role === 'warning'
+    ? verdict === 'degraded'
+    : role === 'symptom' && (isUnexplained === true || reason?.kind === 'warning');
 };
 
 const severityOf = ({ role, reason }: Pick<Finding, 'role' | 'reason'>): 'fault' | 'warning' =>

@@ -48,14 +48,16 @@ const RECOVERY_MS = 30_000;
 const summaryOf = (cause: Finding): string =>
   `${cause.where}: ${detectorOf(cause).aftermath ?? causeText(cause)}.`;
 
-/** True if the finding only describes what an earlier fault has left behind, or the recovery from that fault. */
-export const isAftermath = (cause: Finding): boolean =>
-  cause.recoveringAfter !== undefined || detectorOf(cause).aftermath !== undefined;
+/** True if the finding only describes what an earlier fault has left behind. */
+export const isAftermath = (cause: Finding): boolean => detectorOf(cause).aftermath !== undefined;
 
-/** The findings that belong in an incident, most important first. A start or a lack of data is no fault. */
+/** The findings that belong in an incident, most important first. A start, a recovery or a lack of data is no fault. */
 export const faultFindings = ({ causes }: Cluster): readonly Finding[] =>
   sortByScores(
-    causes.filter((cause) => cause.verdict !== 'unknown' && !detectorOf(cause).isStarting),
+    causes.filter(
+      (cause) =>
+        cause.verdict !== 'unknown' && !detectorOf(cause).isStarting && !detectorOf(cause).isRecovery,
+    ),
     (cause) => [cause.verdict === 'down', !isAftermath(cause)],
   );
 

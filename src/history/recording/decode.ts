@@ -123,11 +123,12 @@ const decodeFacts = (
 
 /** Rebuilds a `Cluster` with only the fields that `evaluateCluster` reads from the previous evaluation. */
 const clusterFromMemory = (
-  { instances, services, nodes, series }: EvaluationMemory,
+  { instances, services, nodes, series, incident }: EvaluationMemory,
   emptyCluster: Cluster,
 ): Cluster => ({
   ...emptyCluster,
   ...(series && { series }),
+  incident,
   instances: new Map(
     instances.map((stored) => [
       stored.id,

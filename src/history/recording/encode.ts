@@ -27,7 +27,14 @@ import type {
 import { pick } from '../../model/collections.ts';
 import type { CheckTarget } from '../../model/inventory.ts';
 import { assessmentOf } from '../../model/lookup.ts';
-import type { LogLine, NodeUnits, Observation, ProbeResult, UnitSettings } from '../../model/observation.ts';
+import type {
+  LogLine,
+  NodeResults,
+  NodeUnits,
+  Observation,
+  ProbeResult,
+  UnitSettings,
+} from '../../model/observation.ts';
 import type { Rollout } from '../../model/rollout.ts';
 import { reuseIfEqual } from '../../model/structural-sharing.ts';
 import { DEFAULT_SLOW_MS } from '../../model/topology/check-schedule.ts';
@@ -79,7 +86,7 @@ const nodeMemory = (state: NodeState) => ({
 /** Picks the fields of an evaluation that the next evaluation reads. */
 const memoryOf = (
   { instances, services, nodes }: ClusterHealth,
-  series: Cluster['series'],
+  { series, incident }: Cluster,
   before: readonly InstanceMemory[] = [],
 ) =>
   ({
@@ -87,6 +94,7 @@ const memoryOf = (
     services: [...services.values()].map(serviceMemory),
     nodes: [...nodes.values()].map(nodeMemory),
     series,
+    incident,
   }) satisfies Record<keyof EvaluationMemory, unknown>;
 
 const EVENTS_KEPT = 100;
@@ -142,14 +150,23 @@ const encodePushedEvents = (events: PushedEvents) => ({
 const withoutCommands = (settings: readonly UnitSettings[]): readonly UnitSettings[] =>
   settings.map(({ commands: _, ...otherSettings }) => otherSettings);
 
-const recordable = (observation: Observation): Observation =>
-  observation.kind === 'unitSettings'
+const withoutLastLines = (result: NodeResults['logErrors']): NodeResults['logErrors'] =>
+  result.silences
+    ? { ...result, silences: result.silences.map(({ text: _, ...silence }) => silence) }
+    : result;
+
+const recordable = (observation: Observation): Observation => {
+  if (observation.kind === 'logErrors')
+    return { ...observation, response: withoutLastLines(observation.response) };
+  return observation.kind === 'unitSettings'
     ? { ...observation, response: withoutCommands(observation.response) }
     : observation;
+};
 
 const encodeFacts = (facts: ClusterFacts) => ({
   ...facts,
   unitSettings: new Map([...facts.unitSettings].map(([node, settings]) => [node, withoutCommands(settings)])),
+  logErrors: new Map([...facts.logErrors].map(([node, result]) => [node, withoutLastLines(result)])),
   checks: [...facts.checks.values()].map(encodeCheck),
   pushed: new Map([...facts.pushed].map(([node, events]) => [node, encodePushedEvents(events)])),
 });
@@ -349,7 +366,7 @@ export const beginFile = (state: RecordedConsoleState) => {
   const encodeObservations = createObservationEncoder(state);
   const storedActions = new Map(actions.map((action) => [action.id, action]));
   const storedRollouts = new Map(rollouts.map((rollout) => [rollout.id, rollout]));
-  let memory = memoryOf(assessmentOf(cluster), cluster.series);
+  let memory = memoryOf(assessmentOf(cluster), cluster);
   let { lag } = options;
 
   const header = { format: FORMAT, version: VERSION, topology, inventory, options };
@@ -389,7 +406,7 @@ export const beginFile = (state: RecordedConsoleState) => {
         const hasLagChanged = after.options.lag !== lag;
         lag = after.options.lag;
         const previousMemory = memory;
-        memory = memoryOf(assessmentOf(after.cluster), after.cluster.series, memory.instances);
+        memory = memoryOf(assessmentOf(after.cluster), after.cluster, memory.instances);
         const memoryDelta = deltaOf(previousMemory, memory);
         const mustKeepOrder = wasSetBack(before.facts, observations);
         const { repeatedResults, repeatedSnapshots, entries } = encodeObservations(

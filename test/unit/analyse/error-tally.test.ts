@@ -4,7 +4,12 @@
  */
 import { expect, test } from 'vitest';
 import type { Span } from '../../../src/analyse/episodes.ts';
-import { countLines, type ErrorTally, repeatingErrors } from '../../../src/analyse/error-tally.ts';
+import {
+  countLines,
+  type ErrorTally,
+  lineBeforeSilence,
+  repeatingErrors,
+} from '../../../src/analyse/error-tally.ts';
 
 const MINUTE = 60;
 const HOUR = 3600;
@@ -93,7 +98,11 @@ test.each([
     'a burst that comes every hour',
     [3, 2, 1, 0].flatMap((hours) => repeatedLines(TOO_MANY_CLIENTS, hours * HOUR + 40, hours * HOUR)),
   ],
-  ['the errors around one restart', repeatedLines(TOO_MANY_CLIENTS, 8)],
+  ['the errors around one restart, once they have ended', repeatedLines(TOO_MANY_CLIENTS, 14, 6)],
+  [
+    'the errors around a second restart',
+    [...repeatedLines(TOO_MANY_CLIENTS, HOUR, HOUR - 8), ...repeatedLines(TOO_MANY_CLIENTS, 8)],
+  ],
   [
     'a few rare errors that come together by chance',
     [...repeatedLines(TOO_MANY_CLIENTS, 600, 200, 100), ...repeatedLines(TOO_MANY_CLIENTS, 15, 0, 3)],
@@ -226,4 +235,27 @@ test('repeatingErrors includes a new repeating non-error line only if the caller
   expect(repeatingErrors(tally, NOW_S * 1000, true)).toMatchObject([
     { text: 'serving from the fallback', isOrdinary: true },
   ]);
+});
+
+test('an error that was never logged before is reported after three seconds', () => {
+  expect(errorsOf(repeatedLines(TOO_MANY_CLIENTS, 2))).toEqual([]);
+  expect(errorsOf(repeatedLines(TOO_MANY_CLIENTS, 3))).toMatchObject([{ isNew: true }]);
+});
+
+test.each([
+  ['has stopped', repeatedLines('job done', 5 * MINUTE, 30), 'job done'],
+  ['goes on', repeatedLines('job done', 5 * MINUTE), undefined],
+  ['was a short batch', repeatedLines('job done', 40, 30), undefined],
+  [
+    'has paused before',
+    [...repeatedLines('job done', 600, 400), ...repeatedLines('job done', 300, 30)],
+    undefined,
+  ],
+  [
+    'has other words now',
+    [...repeatedLines('job done', 300, 30), ...repeatedLines('finished', 29)],
+    undefined,
+  ],
+])('the last line is quoted only after a steady flow has stopped: the flow %s', (_, lines, text) => {
+  expect(lineBeforeSilence(tallyOf(lines), NOW_S * 1000)?.text).toBe(text);
 });

@@ -239,8 +239,12 @@ it('reports new failures from a single interval of a very busy log, and marks th
 
 describe('a stop of all traffic', () => {
   it('a stop of all traffic on a quiet site is reported if requests failed just before, and not otherwise', () => {
-    expect(trafficAfter([12, { '/ ok': 4 }], [6, { '/ 502': 4 }], [5, {}]).silence).toBeDefined();
-    expect(trafficAfter([18, { '/ ok': 4 }], [5, {}]).silence).toBeUndefined();
+    expect(trafficAfter([12, { '/ ok': 2 }], [6, { '/ 502': 2 }], [5, {}]).silence).toBeDefined();
+    expect(trafficAfter([18, { '/ ok': 2 }], [5, {}]).silence).toBeUndefined();
+  });
+
+  it('the silence of a site with one request a second is reported after 15 s', () => {
+    expect(trafficAfter([18, { '/ ok': 5 }], [3, {}]).silence).toBeDefined();
   });
 
   it('25 s without requests after steady traffic is reported as a stop of traffic', () => {
@@ -280,4 +284,28 @@ it('accepts a higher latency as the new baseline after six hours', () => {
   const isSlowAfter = (hours: number) =>
     hasNewFailureAfter([12, { '/a ok 150': 10 }], [hours * 720, { '/a ok 800': 10 }]);
   expect([1, 7].map(isSlowAfter)).toEqual([true, false]);
+});
+
+it('a p95 that has grown 24 times is reported for as long as it lasts, although the mean is low', () => {
+  const history = newRequestHistory();
+  const tails = [25, 600, 600, 25].map((tailMs, minute) => {
+    const histogram = [
+      { ms: 20, share: 0.8 },
+      { ms: tailMs, share: 0.2 },
+    ];
+    const endMs = START + (minute + 1) * 60_000;
+    for (let atMs = endMs - 55_000; atMs <= endMs; atMs += INTERVAL_MS)
+      addRequests(history, atMs, [
+        { path: '/', outcome: 'ok', count: 50, meanMs: 16 + tailMs / 5, histogram },
+      ]);
+    return trafficOf(history, endMs).slowTail?.usualMs;
+  });
+  expect(tails).toEqual([undefined, 25, 25, undefined]);
+});
+
+it('the share of errors leaves out an outage that has ended', () => {
+  expect(trafficAfter(HEALTHY_MINUTE, [6, FAILING_CHECKOUT], [2, NORMAL_TRAFFIC])).toMatchObject({
+    failures: [],
+    errorShare: 0,
+  });
 });

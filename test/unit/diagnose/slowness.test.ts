@@ -216,7 +216,7 @@ it.each([
   (service, text, sinceMs, explains) => {
     const { headline } = evaluateSiteWith([failedRequests, logErrorOf(service, text, sinceMs)]);
     expect(sentenceWithCauseNote(headline)).toMatch(
-      explains ? /requests fail.*\)\.$/u : /No cause found\.$/u,
+      explains ? /requests fail since [\d:]+\.$/u : /No cause found\.$/u,
     );
   },
 );

@@ -40,7 +40,8 @@ describe('failing requests', () => {
     const cluster = evaluateSiteWith([trafficOn('node01', {}), trafficOn('node02', failing)]);
     expect(cluster.headline).toMatchObject({
       verdict: 'down',
-      sentence: '48 % of requests fail since 20:53: /checkout returns 502 (web on node02).',
+      sentence: '48 % of requests fail since 20:53.',
+      users: '/checkout returns 502 (web on node02).',
     });
     expect(cluster.instances.get('web@node02')?.verdict).toBe('degraded');
     expect(cluster.headline.remedy).toContain('web on node02');
@@ -72,17 +73,22 @@ describe('failing requests', () => {
   it('request failures that may predate the sampled part of the log are dated "or earlier"', () => {
     const failing = { failedShare: 0.5, failures: [requestFailure({ mayBeOlder: true })] };
     expect(evaluateSiteWith([trafficOn('node02', failing)]).headline.sentence).toContain(
-      'since 20:53 or earlier:',
+      'since 20:53 or earlier.',
     );
   });
 
   it.each([
     ['many have just failed', {}, 0.2, ['early-request-errors']],
-    ['the usual errors may explain them', { isSurprising: false }, 0.2, []],
-    ['the failures have paused', { lastMs: START_MS - 5000 }, 0.2, []],
-    ['they are a small part of the traffic', {}, 0.01, []],
+    [
+      'a few have failed on a path that has never worked',
+      { isSurprising: false, hasNeverWorked: true },
+      0.2,
+      [],
+    ],
+    ['the path succeeds again', { spared: 2 }, 0.2, []],
+    ['the path is a small part of the traffic', {}, 0.01, ['early-request-errors']],
   ])(
-    'suspected request failures get an early notice exactly when unusual, ongoing and frequent: %s',
+    'suspected request failures get an early notice exactly when unusual and ongoing: %s',
     (_, overrides, failedShare, kinds) => {
       const failures = [requestFailure({ novelty: 'suspected', isSurprising: true, ...overrides })];
       const { verdict, findings } = evaluateSiteWith([trafficOn('node02', { failedShare, failures })]);
@@ -92,7 +98,8 @@ describe('failing requests', () => {
 
   it.each([
     [{ novelty: 'extra' }, 0.8, 'anomaly'],
-    [{ novelty: 'extra' }, 0.1, 'notice'],
+    [{ novelty: 'extra' }, 0.21, 'anomaly'],
+    [{ novelty: 'extra' }, 0.05, 'notice'],
     [{ novelty: 'always', outcome: 'abandoned' }, 0.4, 'notice'],
   ] as const)(
     'request failures that are long-standing or come on top of the usual successes are a notice or an anomaly (%j, share %d: %s)',
@@ -287,15 +294,15 @@ describe('the diagnosis of a stalled service', () => {
     });
   });
 
-  it('a backlog anomaly stays listed for a while after the accept queue has emptied', () => {
+  it('a stall counts as recovering for a while after the accept queue has emptied', () => {
     const stalled = siteWorldWith([queue]);
     const emptied = withObservations({ ...stalled, previous: evaluateWorld(stalled) }, [
       { ...queue, response: [] },
     ]);
     const kindsAfter = (count: number) =>
       evaluateWorld(afterPolls(emptied, count)).findings.map(({ kind, role }) => `${kind} ${role}`);
-    expect([kindsAfter(0), kindsAfter(5)]).toEqual([['stalled anomaly'], ['stalled anomaly']]);
-    expect(kindsAfter(20)).not.toContain('stalled anomaly');
+    expect([kindsAfter(0), kindsAfter(5)]).toEqual([['recovering anomaly'], ['recovering anomaly']]);
+    expect(kindsAfter(20)).not.toContain('recovering anomaly');
   });
 
   it('a stalled service remains the cause after its accept queue has emptied, while requests keep waiting and failing', () => {

@@ -274,7 +274,7 @@ describe('object stores and search indexes', () => {
   it('Garage has no quorum with two unreachable nodes, whatever the third reports', async () => {
     const recordings = { garage: ['garage-peers-silent', 'timeout', 'timeout'] };
     expect(diagnosisOf(await pollRecorded(garage, recordings))).toEqual([
-      `down: ${lostQuorumSentence('Garage', 1, 3, 2)}`,
+      `down: node02 and node03 are unreachable. ${lostQuorumSentence('Garage', 1, 3, 2)}`,
       'It accepts no changes until enough members are back.',
       'check power and network of node02, node03',
     ]);
@@ -304,7 +304,7 @@ describe('object stores and search indexes', () => {
     const pollWithPeers = (recording: string, others: string) =>
       pollRecorded(world, { opensearch: [recording, others, others] });
     expect(diagnosisOf(await pollWithPeers('opensearch-peers-silent', 'timeout'))).toEqual([
-      `down: ${lostQuorumSentence('OpenSearch', 1, 3, 2)}`,
+      `down: node02 and node03 are unreachable. ${lostQuorumSentence('OpenSearch', 1, 3, 2)}`,
       'It accepts no changes until enough members are back.',
       'check power and network of node02, node03',
     ]);

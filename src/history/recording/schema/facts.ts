@@ -15,6 +15,7 @@ import {
 } from '../../../model/cluster-schema.ts';
 import { type LatestResults, RESULT_NAMES, type ResultName } from '../../../model/collector-results.ts';
 import { hostHistorySchema } from '../../../model/host.ts';
+import { INCIDENT_PHASES } from '../../../model/incident.ts';
 import {
   conditionsSchema,
   nodeResultsSchema,
@@ -65,13 +66,24 @@ export const factsSchema = z.object({
   ...collectorResults,
 });
 
-const seriesSchema = recurrenceSchema.extend({
+const causeFields = {
   kind: z.enum(DETECTORS.map(({ kind }) => kind)),
   subjects: z.array(z.union([targetSchema, z.object({ kind: z.literal('service'), service: z.string() })])),
   nodes,
   services: z.array(z.string()),
   why: z.string(),
-  endedMs: optionalNumber,
+};
+
+const seriesSchema = recurrenceSchema.extend({ ...causeFields, endedMs: optionalNumber });
+
+const incidentSchema = z.object({
+  phase: z.enum(INCIDENT_PHASES),
+  beganMs: number,
+  cause: z.object({ ...causeFields, id: z.string(), where: z.string() }),
+  affected: z.array(z.string()),
+  repairedMs: optionalNumber,
+  readyMs: optionalNumber,
+  leftovers: z.array(z.string()).optional(),
 });
 
 const verdictFields = { verdict: verdictSchema, sinceMs: number };
@@ -79,6 +91,7 @@ const verdictFields = { verdict: verdictSchema, sinceMs: number };
 /** The state that an evaluation takes from the one before. Everything else follows from the facts. */
 export const memorySchema = z.object({
   series: z.array(seriesSchema).optional(),
+  incident: incidentSchema.optional(),
   instances: z.array(
     z.object({
       ...verdictFields,

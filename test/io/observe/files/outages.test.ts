@@ -15,7 +15,8 @@ const ACCESS_LOG = '/var/log/nginx/access.log';
 const plainNginx = nginxWith(`access_log ${ACCESS_LOG};`);
 const OUTAGE = {
   verdict: 'down',
-  sentence: expect.stringMatching(/^(4[5-9]|5\d) % of requests fail .*: \/cart returns 500/u),
+  sentence: expect.stringMatching(/^(4[5-9]|5\d) % of requests fail /u),
+  users: expect.stringMatching(/^\/cart returns 500/u),
 };
 
 /** Three requests a second for each of two pages, of which /cart has the given status. */
@@ -154,7 +155,7 @@ describe('outage detection', () => {
     node.pass(1, (atMs) => node.write(ACCESS_LOG, combinedLogLine(atMs, '/robots.txt', 200, 'robot')));
     expect(await node.read()).toMatchObject({
       verdict: 'down',
-      sentence: expect.stringContaining('unfamiliar paths return 500'),
+      users: expect.stringContaining('Unfamiliar paths return 500'),
     });
   });
 
@@ -257,7 +258,7 @@ describe('delayed access log lines', () => {
       );
       expect(await node.read()).toMatchObject({
         verdict: 'down',
-        sentence: expect.stringContaining('/cart returns 502'),
+        users: expect.stringContaining('/cart returns 502'),
       });
     },
   );
@@ -298,7 +299,7 @@ describe('server-specific log interpretation', () => {
     node.pass(25, log(0, 6));
     expect(await node.read()).toMatchObject({
       verdict: 'down',
-      sentence: expect.stringContaining('/orders times out (clients give up)'),
+      users: expect.stringContaining('/orders times out (clients give up)'),
     });
   });
 
@@ -321,7 +322,7 @@ describe('server-specific log interpretation', () => {
       const node = loggingNode(haproxy);
       node.pass(30, (atMs) => node.journal(haproxyLine(atMs, '/orders', 200)));
       node.pass(25, (atMs) => node.journal(haproxyLine(atMs, '/orders', status, timers, flags)));
-      expect(await node.read()).toMatchObject({ verdict: 'down', sentence: expect.stringContaining(text) });
+      expect(await node.read()).toMatchObject({ verdict: 'down', users: expect.stringContaining(text) });
     },
   );
 
@@ -405,9 +406,9 @@ describe('a single misbehaving client', () => {
         singleClientRequests('/call-me', secondStatus),
       );
       expect(new Set(results.map(({ verdict }) => verdict))).toEqual(new Set(['ok']));
-      expect(JSON.stringify(results.map(({ sentence, cause }) => [sentence, cause]))).not.toContain(
-        'call-me',
-      );
+      expect(
+        JSON.stringify(results.map(({ sentence, users, cause }) => [sentence, users, cause])),
+      ).not.toContain('call-me');
     },
   );
 

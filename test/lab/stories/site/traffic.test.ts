@@ -16,10 +16,11 @@ it('reports the error rate of a page that fails on one node, in the console and 
   await expect.poll(async () => Number(await countSuccessfulRequests())).toBeGreaterThan(10);
   await sh('node02', `sed -i.good "s#case '/product':#& page('Broken', '', 500);#" ${page}`);
   const failureHeadline =
-    /\d+ % of requests fail since \d\d:\d\d(?: or earlier)?: \/product returns 500 \(nginx on node02\)/u;
+    /\d+ % of requests fail since \d\d:\d\d(?: or earlier)?\.[\s\S]*\/product returns 500 \(nginx on node02\)/u;
   await session.until(failureHeadline);
   // `status` divides the log into other intervals than the console, so it may need a few more failures as evidence.
-  await waitForStatusHeadline(operator, failureHeadline);
+  const status = await waitForStatusHeadline(operator, /% of requests fail/u);
+  expect(JSON.stringify(status.headline)).toMatch(failureHeadline);
   await sh('node02', `cp ${page}.good ${page}`);
   await session.until(healthyHeadline);
 });

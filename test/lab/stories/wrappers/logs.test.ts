@@ -34,7 +34,7 @@ it('detects failing requests in a buffered access log with a custom format, in a
   await session.press(...paletteKeys('blind spots'));
   await session.until(/nginx answers [\d.]+ requests a second without server errors/u);
   await sh(NODE, 'touch /run/broken');
-  await session.until(/% of requests fail .*\/cart returns 500/u);
+  await session.until(/% of requests fail [\s\S]*\/cart returns 500/u);
   await sh(NODE, 'rm /run/broken');
   await session.until(/(is|are) healthy/u);
 });

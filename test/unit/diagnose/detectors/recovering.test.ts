@@ -15,7 +15,6 @@ import {
   downSentence,
   failedWithExit,
   healthySentence,
-  lostQuorumSentence,
   readLogStep,
   restartStep,
 } from '../../../helpers/screen-text.ts';
@@ -65,9 +64,9 @@ describe('a service whose dependency has regained its quorum', () => {
         afterPolls(afterEtcdOutage(), 1, combineResponders(patroniWithoutPrimary, haproxyWithoutServer)),
       ),
     ).toEqual([
-      'etcd is back, and Patroni is recovering: no leader.',
-      'patroni · no leader',
-      'wait for patroni',
+      'etcd works again, and the cluster is recovering.',
+      'etcd on node02, node03 · refused, until 20:53:52',
+      'wait for the recovery',
     ]);
   });
 
@@ -81,7 +80,7 @@ describe('a service whose dependency has regained its quorum', () => {
       afterPolls(lostPlain, 1, combineResponders(patroniWithoutPrimary, haproxyWithoutServer)),
     ).headline;
     expect([sentence, users]).toEqual([
-      'etcd is back, and Patroni is recovering: no leader.',
+      'etcd works again, and the cluster is recovering.',
       'No data can be read or written.',
     ]);
   });
@@ -93,7 +92,7 @@ describe('a service whose dependency has regained its quorum', () => {
       combineResponders(patroniWithoutPrimary, haproxyWithoutServer),
     );
     expect(headlineAndSteps(afterPolls(world, 1, haproxyWithoutServer))[0]).toBe(
-      'etcd is back, and HAProxy is recovering: 503 status down.',
+      'etcd works again, and the cluster is recovering.',
     );
     expect(headlineAndSteps(afterPolls(world, 1))[0]).toBe(healthySentence(5, 3));
   });
@@ -122,10 +121,7 @@ describe('a service whose dependency has regained its quorum', () => {
       combineResponders(noChainfire, flaredbDisconnected),
     );
     const { causes } = evaluateWorld(afterPolls(blocked, 3, combineResponders(noChainfire, slow)));
-    expect(causes.map(({ kind, recoveringAfter }) => [kind, recoveringAfter])).toEqual([
-      ['unhealthy', undefined],
-      ['slow', undefined],
-    ]);
+    expect(causes.map(({ kind }) => kind)).toEqual(['unhealthy', 'slow']);
   });
 
   it('Patroni becomes the cause if Patroni has no leader 50 s after etcd has recovered', () => {
@@ -135,7 +131,7 @@ describe('a service whose dependency has regained its quorum', () => {
       combineResponders(patroniWithoutPrimary, haproxyWithoutServer),
     );
     expect(headlineAndSteps(late)).toEqual([
-      'Patroni has no leader: 3 of 3 members answer.',
+      'The repair has not helped so far. Patroni has no leader: 3 of 3 members answer.',
       'patroni · no leader',
       readLogStep('patroni on node01'),
       restartStep('patroni', 'node01'),
@@ -174,12 +170,10 @@ describe('a cluster whose quorum comes back', () => {
     for (const { message, lastResort } of steps) if (!lastResort) proposedSteps.add(message);
   }
 
-  it('as a quorum returns, the headline goes from lost quorum to no leader to starting dependants', () => {
+  it('as a quorum returns, one headline covers the election and the start of the dependants', () => {
     const down = history.filter(({ verdict }) => verdict === 'down');
     expect([...new Set(down.map(({ headline }) => headline.sentence))]).toEqual([
-      lostQuorumSentence('Chainfire', 1, 3, 2),
-      'Chainfire has no leader: 3 of 3 members answer.',
-      'Chainfire is back, and FlareDB is starting.',
+      'Chainfire has been started, and the cluster is recovering.',
     ]);
     expect(down.every(({ headline }) => headline.cause !== undefined)).toBe(true);
     expect(history.at(-1)?.verdict).toBe('ok');

@@ -171,7 +171,7 @@ describe('the headline', () => {
     });
   });
 
-  test('when the sole instance of a service is on an unreachable node, the headline reports that service as down', () => {
+  test('when the sole instance of a service is on an unreachable node, the headline names the node, and is red', () => {
     const base = worldWithNodes(3, ['plasmavmc', 'novanet']);
     const inventory = {
       ...base.inventory,
@@ -185,14 +185,16 @@ describe('the headline', () => {
     const world = afterPolls(afterPolls({ ...base, inventory, targets }, 3), 2, timeoutsOn('node02'));
     expect(headlineOf(world)).toMatchObject({
       verdict: 'down',
-      sentence: 'NovaNET is down on node02: node unreachable.',
+      sentence: 'node02 is unreachable, which affects 2 instances.',
       cause: 'node02 · no answer to any check · first seen 0 s ago',
     });
   });
 
   test('when two of three nodes are unreachable, the headline reports the lost quorum with those nodes as the cause', () => {
     const lines = headlineOf(afterPolls(healthyWorld(), 2, timeoutsOn('node02', 'node03')));
-    expect(lines.sentence).toBe('Chainfire has lost its quorum: 1 of 3 votes, 2 needed.');
+    expect(lines.sentence).toBe(
+      'node02 and node03 are unreachable. Chainfire has lost its quorum: 1 of 3 votes, 2 needed.',
+    );
     expect(lines.cause).toBe('node02, node03 · no answer to any check · first seen 0 s ago');
     // Virtual machines on unreachable nodes are not reported as unaffected.
     expect(lines.users).not.toContain('not affected');

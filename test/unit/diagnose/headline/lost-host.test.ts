@@ -61,7 +61,7 @@ it.each([
   'the headline names the unreachable database host, not the hanging web pages, if their dependency is %s',
   (_, needs) => {
     expect(evaluateWorld(afterPowerLoss(needs)).headline).toMatchObject({
-      sentence: 'database is down on node03: node unreachable.',
+      sentence: 'node03 is unreachable, which affects 3 instances.',
       cause: expect.stringMatching(/^node03 · no answer/u),
     });
   },

@@ -473,7 +473,7 @@ const NODES: readonly Situation[] = [
       wait(60);
     },
     causes: ['unreachable node02 node03'],
-    sentence: lostQuorumSentence('Chainfire', 1, 3, 2),
+    sentence: 'node02 and node03 are unreachable. Chainfire has lost its quorum: 1 of 3 votes, 2 needed.',
     capabilities: {
       ...CHAINFIRE_LOST,
       pods: 'degraded',

@@ -1,0 +1,161 @@
+/**
+ * Decides whether the cause of an incident has been repaired, and which findings are its leftovers: the queues, errors
+ * and failing checks that outlast a fault. Pure.
+ */
+
+import type { ClusterHealth } from '../../model/cluster.ts';
+import { type Finding, hasSubject, type Subject, subjectName } from '../../model/finding.ts';
+import type { Incident } from '../../model/incident.ts';
+import {
+  explainedBy,
+  instanceAt,
+  instancesAmong,
+  instancesOn,
+  isSshUp,
+  isUnhealthy,
+  membersOf,
+  subjectStep,
+  suspectInstances,
+} from '../../model/lookup.ts';
+import { detectorOf } from '../detectors/list.ts';
+import { withDependencies } from '../signals/dependencies.ts';
+import { failingRequests } from '../signals/requests.ts';
+
+/** A problem that began this long before the incident is a separate one, ms. */
+const EARLIER_MS = 60_000;
+/** A request that hung during the fault may still fail this long after the repair, ms. */
+const LATE_EFFECT_MS = 15_000;
+
+export const sharesSubject = (
+  finding: Pick<Finding, 'subjects'>,
+  other: Pick<Finding, 'subjects'>,
+): boolean => other.subjects.some((subject) => hasSubject(finding, subject));
+
+export const isSameKind = (one: Pick<Finding, 'kind'>, other: Pick<Finding, 'kind'>): boolean =>
+  detectorOf(one) === detectorOf(other);
+
+/** Whether the finding rests on the requests, waits or log lines of the recent past, and so outlasts its fault. */
+export const isFromRecentPast = (finding: Pick<Finding, 'kind'>): boolean => {
+  const { delaysCallers, onlyQuotesLog, measuresUsers } = detectorOf(finding);
+  return Boolean(delaysCallers ?? onlyQuotesLog ?? measuresUsers);
+};
+
+/** A limit is measured anew at each reading, unlike a wait. */
+export const isLimit = (finding: Pick<Finding, 'kind'>): boolean =>
+  detectorOf(finding).delaysCallers === true && !detectorOf(finding).isTransient;
+
+const isFailingEntryPoint = (finding: Finding): boolean =>
+  detectorOf(finding).measuresUsers === true && finding.subjects.length === 0;
+
+/** Whether the checks or systemd show the finding's problem at this moment. */
+export const failsChecks = (finding: Finding, cluster: ClusterHealth): boolean =>
+  finding.priority === 'node-lost' ||
+  isFailingEntryPoint(finding) ||
+  finding.subjects.some((one) => one.kind === 'service') ||
+  [...instancesAmong(cluster, finding.subjects), ...explainedBy(finding, cluster)].some(
+    ({ verdict }) => verdict !== 'ok',
+  );
+
+/** Whether the problem can end by itself. A unit that is down cannot, and two leaders must never be waited out. */
+export const mayFade = (finding: Finding): boolean => {
+  const { role, verdict, priority, reason, recurrence, inMaintenance, causedBy } = finding;
+  const { isTransient, isStarting, isBetweenEpisodes, delaysCallers, measuresUsers } = detectorOf(finding);
+  if (recurrence || inMaintenance || verdict === 'late' || priority === 'split-brain') return false;
+  if (isBetweenEpisodes) return false;
+  if (causedBy.length > 0) return causedBy.every(mayFade);
+  if (reason?.kind === 'internal-fault') return reason.fault.causedByPeer ?? reason.fault.kind === 'crashing';
+  return role === 'anomaly' || Boolean(isTransient ?? isStarting ?? delaysCallers ?? measuresUsers);
+};
+
+/** Whether the incident can have reached the finding's services. Not all callers of a lost node are known. */
+export const isWithinReach = (
+  { cause, affected }: Incident,
+  finding: Finding,
+  cluster: ClusterHealth,
+): boolean =>
+  cause.services.length === 0 || withDependencies(finding, cluster).some((name) => affected.includes(name));
+
+const isWorkingOrStarting = (subject: Subject, cluster: ClusterHealth): boolean => {
+  if (subject.kind === 'node') {
+    const node = cluster.nodes.get(subject.node);
+    return node !== undefined && (node.reachable || (node.power !== undefined && node.power !== 'stopping'));
+  }
+  if (subject.kind === 'service') return cluster.services.get(subject.service)?.verdict === 'ok';
+  if (subject.kind === 'step') return isSshUp(cluster, subject.node) && !subjectStep(cluster, subject);
+  return ['ok', 'starting'].includes(instanceAt(cluster, subject)?.verdict ?? '');
+};
+
+/** Waits and errors are remembered for a while, and come and go with the traffic. Only the users show their end. */
+const hasHarmEnded = (incident: Incident, findings: readonly Finding[], cluster: ClusterHealth): boolean => {
+  const requests = failingRequests(cluster);
+  const isStillSeen =
+    incident.phase === 'open' &&
+    findings.some((one) => mayFade(one) && one.role !== 'notice' && isWithinReach(incident, one, cluster));
+  const hasUnhealthyInstance = suspectInstances(cluster).some(
+    (one) => isUnhealthy(one) && incident.affected.includes(one.service),
+  );
+  return (
+    !hasUnhealthyInstance &&
+    !findings.some(isFailingEntryPoint) &&
+    (requests.length > 0 ? requests.every(({ hasStopped }) => hasStopped) : !isStillSeen)
+  );
+};
+
+/** Whether the failure has only got another explanation on the same node, or has gone to another member. */
+const hasMoved = ({ cause }: Incident, cluster: ClusterHealth): boolean => {
+  const { isLostNode, isTransient } = detectorOf(cause);
+  // The failures on a node that was lost are those of its boot.
+  const onNodes = cause.subjects.flatMap((one) =>
+    one.kind === 'node' && !isLostNode ? instancesOn(cluster, one.node) : [],
+  );
+  const members = isTransient ? cause.services.flatMap((name) => membersOf(cluster, name)) : [];
+  return [...onNodes, ...members].some(isUnhealthy);
+};
+
+/** Whether the cause is seen to be gone. A finding also disappears with its data, which proves nothing. */
+export const isRepaired = (
+  incident: Incident,
+  findings: readonly Finding[],
+  cluster: ClusterHealth,
+): boolean => {
+  const { cause } = incident;
+  if (incident.phase === 'open' && hasMoved(incident, cluster)) return false;
+  if (!cause.subjects.every((subject) => isWorkingOrStarting(subject, cluster))) return false;
+  const isPresent = findings.some(
+    (one) => one.id === cause.id || (isSameKind(one, cause) && sharesSubject(one, cause)),
+  );
+  if (!isFromRecentPast(cause)) return !isPresent;
+  if (isPresent && isLimit(cause)) return false;
+  return cause.nodes.every((node) => isSshUp(cluster, node)) && hasHarmEnded(incident, findings, cluster);
+};
+
+const beganWithIncident = (incident: Incident, finding: Finding, cluster: ClusterHealth): boolean => {
+  const { phase, beganMs, cause, readyMs = 0, leftovers = [] } = incident;
+  // Checks are never late, so one that fails after all had passed shows a new fault.
+  if (phase === 'closed' && failsChecks(finding, cluster)) return false;
+  // The time of a finding begins anew whenever the verdict of its subject changes, or a path fails again.
+  if (
+    finding.subjects.length > 0 &&
+    finding.subjects.every((subject) => leftovers.includes(subjectName(subject)))
+  )
+    return true;
+  // What the repaired unit itself does wrong afterwards is news: it may have been started with a bad setting.
+  const lateMs = phase === 'closed' || sharesSubject(finding, cause) ? 0 : LATE_EFFECT_MS;
+  return finding.sinceMs >= beganMs - EARLIER_MS && finding.sinceMs <= readyMs + lateMs;
+};
+
+/** The findings that a repaired incident has left behind, in their order. */
+export const leftoversOf = (
+  incident: Incident,
+  findings: readonly Finding[],
+  cluster: ClusterHealth,
+): readonly Finding[] => {
+  // A fault also leaves its mark behind the service, where the requests have stayed away.
+  const isJustRepaired = cluster.atMs - (incident.readyMs ?? 0) < LATE_EFFECT_MS;
+  const isLeftover = (finding: Finding): boolean =>
+    finding.causedBy.length > 0
+      ? finding.causedBy.every(isLeftover)
+      : ((isJustRepaired && finding.role === 'anomaly') || isWithinReach(incident, finding, cluster)) &&
+        beganWithIncident(incident, finding, cluster);
+  return findings.filter((finding) => finding.role !== 'notice' && mayFade(finding) && isLeftover(finding));
+};

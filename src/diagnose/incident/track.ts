@@ -1,0 +1,198 @@
+/**
+ * Follows an incident from one evaluation to the next: it opens with a fault, recovers when its cause is gone, and
+ * closes when nothing is left. The result is a new list of findings, so the header, the steps, the events, the
+ * notifications and the report all tell the same story. Pure.
+ */
+
+import type { ClusterHealth } from '../../model/cluster.ts';
+import { pick } from '../../model/collections.ts';
+import { type Finding, hasSubject, subjectName } from '../../model/finding.ts';
+import { INCIDENT_CAUSE_FIELDS, type Incident } from '../../model/incident.ts';
+import { explainedBy, instancesAmong, instancesOn } from '../../model/lookup.ts';
+import { detectorOf } from '../detectors/list.ts';
+import { isBooting } from '../health/power.ts';
+import { isDefinite, strengthOf, strongestCause } from '../link/strength.ts';
+import { headlineFor, isFault, isPeripheral } from '../rank.ts';
+import { haveFailuresStopped } from '../signals/requests.ts';
+import {
+  isLimit,
+  isRepaired,
+  isSameKind,
+  isWithinReach,
+  leftoversOf,
+  mayFade,
+  sharesSubject,
+} from './leftovers.ts';
+import { isPartOfStart, isStillHarmful, withRecovery } from './recovery.ts';
+
+/** A shorter fault is taken for a restart. Nobody has repaired anything, so what follows it is diagnosed at once, ms. */
+const RESTART_MS = 10_000;
+/** The effects of a fault get as long to fade as the fault has lasted, within these limits, ms. */
+const RECOVERY_MS = { least: 15_000, most: 45_000 };
+/** That time begins once the repaired units have started, and at most this long after the repair, ms. */
+const START_MS = 120_000;
+/** The headline says for this long that a repair has not helped, ms. */
+const UNRESOLVED_MS = 300_000;
+/** Errors and waits that are still reported this long after the repair are shown again, ms. */
+const MEMORY_MS = 60_000;
+/** A fault that begins this long after the incident is news, however weak its evidence, ms. */
+const SPREAD_MS = 60_000;
+/** Workers that time out together empty their queue, so a stall has ended only after this time, ms. */
+const RELAPSE_MS = 30_000;
+
+type Tracked = { readonly findings: readonly Finding[]; readonly incident?: Incident };
+
+/** Keeps the incident's cause in the headline, unless the evidence for another one is stronger. */
+const withCauseKept = (
+  incident: Incident,
+  findings: readonly Finding[],
+  cluster: ClusterHealth,
+): readonly Finding[] => {
+  const [first] = findings;
+  const cause = findings.find(({ id, role }) => id === incident.cause.id && role === 'cause');
+  if (!first || !cause || cause.inMaintenance || !mayFade(first) || strongestCause(findings) === cause)
+    return findings;
+  if (!isFault(first) || first.priority === 'quorum-lost') return findings;
+  const isOutage = cause.causesOutage && !isPeripheral([cause], cluster.topology);
+  const mayBeItsEffect =
+    (isOutage || isWithinReach(incident, first, cluster)) &&
+    Math.abs(first.sinceMs - incident.beganMs) < SPREAD_MS;
+  const isKnownEffect = first.services.every((name) => incident.affected.includes(name));
+  if (!mayBeItsEffect || (isDefinite(first) && !isKnownEffect) || strengthOf(first) > strengthOf(cause))
+    return findings;
+  return [...new Set([headlineFor(cause, findings), ...findings])];
+};
+
+const servicesAffectedBy = (cause: Finding, findings: readonly Finding[], cluster: ClusterHealth) => [
+  ...cause.services,
+  ...explainedBy(cause, cluster).map(({ service }) => service),
+  ...findings.flatMap((one) => (one.causedBy.includes(cause) ? one.services : [])),
+];
+
+/** The open incident of the first finding; undefined if that is no fault. It continues a related `previous` one. */
+const openIncident = (
+  previous: Incident | undefined,
+  findings: readonly Finding[],
+  cluster: ClusterHealth,
+): Incident | undefined => {
+  const [first] = findings;
+  const cause = strongestCause(findings) ?? first;
+  if (!first || !cause || !isFault(first) || first.inMaintenance || first.verdict === 'unknown')
+    return undefined;
+  if (detectorOf(cause).isStarting) return undefined;
+  const affected = servicesAffectedBy(cause, findings, cluster);
+  const isRelated =
+    previous?.cause.id === cause.id || previous?.affected.some((name) => affected.includes(name));
+  const earlier = isRelated ? previous : undefined;
+  // A repair goes from node to node, and the incident is about all of them.
+  const hasShrunk =
+    earlier !== undefined &&
+    isSameKind(earlier.cause, cause) &&
+    earlier.cause.subjects.length > cause.subjects.length &&
+    cause.subjects.every((subject) => hasSubject(earlier.cause, subject));
+  return {
+    phase: 'open',
+    beganMs: earlier?.beganMs ?? cause.sinceMs,
+    cause: hasShrunk ? earlier.cause : pick(cause, ...INCIDENT_CAUSE_FIELDS),
+    affected: [...new Set([...(earlier?.affected ?? []), ...affected])],
+  };
+};
+
+const isStillStarting = ({ cause }: Incident, cluster: ClusterHealth): boolean =>
+  cause.subjects
+    .flatMap((one) => (one.kind === 'node' ? instancesOn(cluster, one.node) : instancesAmong(cluster, [one])))
+    .some((one) => one.verdict === 'starting' || isBooting(one));
+
+/** Whether a fault that needs a repair of its own is part of the incident, or has begun since the repair. */
+const needsFurtherRepair = (
+  incident: Incident,
+  findings: readonly Finding[],
+  cluster: ClusterHealth,
+): boolean =>
+  findings
+    .filter((one) => one.role === 'cause' && !one.inMaintenance && !mayFade(one))
+    .some(
+      (fault) =>
+        sharesSubject(fault, incident.cause) ||
+        fault.sinceMs >= (incident.repairedMs ?? 0) ||
+        servicesAffectedBy(fault, findings, cluster).some((name) => incident.affected.includes(name)),
+    );
+
+/** The time from which the recovery is measured. It waits for the repaired units to start, but not for ever. */
+const readyMsOf = (incident: Incident, cluster: ClusterHealth): number => {
+  const { atMs } = cluster;
+  const { phase, repairedMs = atMs, readyMs = atMs } = incident;
+  return phase === 'recovering' && atMs - repairedMs < START_MS && isStillStarting(incident, cluster)
+    ? atMs
+    : readyMs;
+};
+
+/** The phase of a repaired incident; undefined if it no longer has a say in the headline. */
+const phaseAfterRepair = (
+  { phase, cause, beganMs, repairedMs = 0, readyMs = 0 }: Incident,
+  findings: readonly Finding[],
+  leftovers: readonly Finding[],
+  cluster: ClusterHealth,
+): Incident['phase'] | undefined => {
+  const elapsedMs = cluster.atMs - readyMs;
+  const isOverdue =
+    elapsedMs >= Math.min(RECOVERY_MS.most, Math.max(RECOVERY_MS.least, repairedMs - beganMs));
+  const stillHangs =
+    elapsedMs >= RECOVERY_MS.most &&
+    leftovers.some(({ role }) => role === 'cause') &&
+    !haveFailuresStopped(cluster);
+  if (stillHangs || (isOverdue && isStillHarmful(leftovers, cluster)))
+    return leftovers[0] === findings[0] && elapsedMs < UNRESOLVED_MS ? 'unresolved' : undefined;
+  if (elapsedMs >= MEMORY_MS) return undefined;
+  const hasEffects = leftovers.some(({ priority }) => priority !== 'starting');
+  const isComingUp = phase === 'recovering' && !isOverdue && findings.some(isPartOfStart);
+  const mayStallAgain = detectorOf(cause).delaysCallers && !isLimit(cause) && elapsedMs < RELAPSE_MS;
+  return hasEffects || isComingUp || mayStallAgain ? 'recovering' : 'closed';
+};
+
+/** Follows an incident after its repair; undefined if it is over, or another fault takes its place. */
+const followRecovery = (
+  previous: Incident,
+  findings: readonly Finding[],
+  cluster: ClusterHealth,
+): Tracked | undefined => {
+  const { beganMs, repairedMs = cluster.atMs } = previous;
+  const repaired = { ...previous, repairedMs, readyMs: readyMsOf(previous, cluster) };
+  const wasClockSetBack = cluster.atMs < repairedMs;
+  if (wasClockSetBack || repairedMs - beganMs < RESTART_MS || needsFurtherRepair(repaired, findings, cluster))
+    return undefined;
+  const leftovers = leftoversOf(repaired, findings, cluster);
+  const phase = phaseAfterRepair(repaired, findings, leftovers, cluster);
+  if (phase === undefined) return undefined;
+  const names = leftovers
+    .filter(({ role }) => role === 'cause' || role === 'symptom')
+    .flatMap(({ subjects, explains }) => [...subjects.map(subjectName), ...explains]);
+  const incident = { ...repaired, phase, leftovers: [...new Set(names)] };
+  return {
+    incident,
+    findings: phase === 'recovering' ? withRecovery(incident, findings, leftovers, cluster) : findings,
+  };
+};
+
+/** Returns the incident after this evaluation, and the findings as the operator is told them. `ranked` are all findings. */
+export const trackIncident = (
+  previous: Incident | undefined,
+  ranked: readonly Finding[],
+  cluster: ClusterHealth,
+): Tracked => {
+  if (previous !== undefined && isRepaired(previous, ranked, cluster)) {
+    const recovery = followRecovery(previous, ranked, cluster);
+    if (recovery !== undefined && recovery.incident?.phase !== 'closed') return recovery;
+    const continued = recovery || previous.phase === 'closed' ? undefined : previous;
+    return { findings: ranked, incident: openIncident(continued, ranked, cluster) ?? recovery?.incident };
+  }
+  const findings = previous?.phase === 'open' ? withCauseKept(previous, ranked, cluster) : ranked;
+  const incident = openIncident(previous?.phase === 'closed' ? undefined : previous, findings, cluster);
+  // The cause may only be out of sight, as between the start of its unit and the next check.
+  const isUndecided = previous?.phase === 'open' && findings.some(({ role }) => role !== 'notice');
+  if (!isUndecided) return { findings, incident };
+  const [first] = findings;
+  const isFreshSymptom = first && !isDefinite(first) && cluster.atMs - first.sinceMs < RECOVERY_MS.least;
+  const keepsCause = incident === undefined || (isFreshSymptom && detectorOf(previous.cause).hasUnitsDown);
+  return { findings, incident: keepsCause ? previous : incident };
+};

@@ -1,0 +1,111 @@
+/** Tests the course of an incident on a site whose database stops, and whose pages then fail. */
+import { describe, expect, it } from 'vitest';
+import { NO_ALERTS, nextAlert } from '../../../src/commands/console/alerts.ts';
+import { nextSteps } from '../../../src/diagnose/next-steps.ts';
+import { diffEvents } from '../../../src/history/events.ts';
+import { requestFailure, siteWorldWith, trafficOn } from './web-site.ts';
+import {
+  afterPolls,
+  type CheckResponder,
+  evaluateWorld,
+  failingProbe,
+  makeUnit,
+  START_MS,
+  type World,
+  withObservations,
+  withSnapshot,
+} from './world.ts';
+
+const pagesFail: CheckResponder = ({ service }, atMs) =>
+  service === 'web' ? failingProbe(atMs, 'timeout') : undefined;
+
+/** Polls every two seconds. The units in `stopped` are inactive and refuse connections. */
+const poll = (
+  start: World,
+  seconds: number,
+  stopped: readonly string[],
+  responder?: CheckResponder,
+): World => {
+  const units = ['database', 'pooler', 'app', 'web', 'proxy'].map((name) =>
+    makeUnit(name, stopped.includes(name) ? { active: 'inactive', sub: 'dead' } : {}),
+  );
+  let world = start;
+  for (let elapsed = 0; elapsed < seconds; elapsed += 2) {
+    for (const node of ['node01', 'node02']) world = withSnapshot(world, node, units);
+    world = afterPolls(world, 1, (target, atMs) =>
+      stopped.includes(target.service) ? failingProbe(atMs, 'refused') : responder?.(target, atMs),
+    );
+  }
+  return world;
+};
+
+const healthy = poll(siteWorldWith([]), 120, []);
+const outage = poll(healthy, 60, ['database'], pagesFail);
+const repaired = poll(outage, 6, [], pagesFail);
+const RECOVERING = 'database has been started, and the cluster is recovering.';
+const sentenceOf = (world: World): string => evaluateWorld(world).headline.sentence;
+
+describe('after the repair', () => {
+  it('pages that still fail keep the header red, but yield no new cause or advice', () => {
+    const cluster = evaluateWorld(repaired);
+    expect(cluster.headline).toMatchObject({ verdict: 'down', sentence: RECOVERING });
+    expect(cluster.causes).toMatchObject([{ kind: 'recovering', services: ['database'] }]);
+    expect(nextSteps(cluster).map(({ message }) => message)).toEqual(['wait for the recovery']);
+  });
+
+  it('the beginning of the recovery is an event, although the verdict stays the same', () => {
+    const events = diffEvents(evaluateWorld(outage), evaluateWorld(repaired), 1);
+    expect(events.at(-1)).toMatchObject({ from: 'down', to: 'down', reason: RECOVERING });
+  });
+
+  it('pages that keep failing become the cause, and the headline says for a while that the repair has not helped', () => {
+    const later = poll(repaired, 50, [], pagesFail);
+    expect(sentenceOf(later)).toMatch(/^The repair has not helped so far\. web /u);
+    expect(evaluateWorld(later).causes).toMatchObject([{ services: ['web'] }]);
+    expect(sentenceOf(poll(later, 300, [], pagesFail))).toMatch(/^web /u);
+  });
+
+  it('a unit that stops is a new cause at once', () => {
+    const { causes, incident } = evaluateWorld(poll(repaired, 2, ['pooler'], pagesFail));
+    expect(incident?.phase).toBe('open');
+    expect(causes[0]).toMatchObject({ kind: 'stopped', services: ['pooler'] });
+  });
+
+  it('pages that fail after they had recovered are a new fault', () => {
+    const recovered = poll(repaired, 2, []);
+    expect(evaluateWorld(recovered).incident?.phase).toBe('closed');
+    expect(sentenceOf(poll(recovered, 6, [], pagesFail))).toMatch(/^web /u);
+  });
+
+  it('the alarm ends when the failed paths succeed, but the guard still sees the errors and no all-clear is sent', () => {
+    const { atMs } = evaluateWorld(repaired);
+    const withFailures = (spared: number) => {
+      const failures = [requestFailure({ sinceMs: atMs - 60_000, lastMs: atMs - 6000, spared })];
+      const world = withObservations(repaired, [trafficOn('node01', { atMs, failedShare: 0.6, failures })]);
+      return evaluateWorld(poll(world, 2, []));
+    };
+    expect(withFailures(0).headline).toMatchObject({ verdict: 'down', sentence: RECOVERING });
+    const cluster = withFailures(10);
+    expect(cluster.headline).toMatchObject({ verdict: 'ok', sentence: RECOVERING });
+    expect(cluster.headline.users).toMatch(/^No request has failed since/u);
+    expect(cluster.instances.get('web@node01')?.degradedBy).toBe('fault');
+    expect(nextAlert({ ...NO_ALERTS, grade: 'down' }, cluster).alert).toBeUndefined();
+  });
+});
+
+it('pages that fail after a restart are diagnosed at once, because nothing was repaired', () => {
+  expect(sentenceOf(poll(poll(healthy, 2, ['app']), 6, [], pagesFail))).toMatch(/^web /u);
+});
+
+it('a log that has stopped replaces "healthy" without an alarm, and its last line is quoted', () => {
+  const { invocation } = makeUnit('app');
+  const silences = [{ unit: 'app.service', invocation, sinceMs: START_MS, text: 'sending mail 812' }];
+  const world = withObservations(healthy, [
+    { kind: 'logErrors', node: 'node01', response: { errors: [], silences } },
+  ]);
+  expect(evaluateWorld(world).headline).toMatchObject({
+    verdict: 'ok',
+    sentence: 'app on node01 has logged nothing since 20:53:20, after a steady flow.',
+    cause: 'its last line: sending mail 812',
+  });
+});
