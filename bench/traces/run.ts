@@ -1,4 +1,5 @@
 /** `npm run score`: replays the traces, and fails if one has become worse. See README.md in this folder. */
+import { ablate } from './ablate.ts';
 import { readArguments, refuse } from './command-line.ts';
 import { isSetAside, readAcceptedScores, readTrace, traceNames, writeAcceptedScores } from './files.ts';
 import { type Result, regressionsOf, storyLines, sumRow, TITLE_ROW, totalRows } from './report.ts';
@@ -6,8 +7,8 @@ import { scoreOf, secondsOf } from './score.ts';
 
 const storedNames = traceNames();
 const { flags, names } = readArguments(
-  'usage: npm run score -- [NAME…] [--story] [--accept]',
-  ['story', 'accept'],
+  'usage: npm run score -- [NAME…] [--story] [--accept] [--ablate]',
+  ['story', 'accept', 'ablate'],
   storedNames,
 );
 if (storedNames.length === 0) refuse('There are no traces. Record some with: npm run trace', 66);
@@ -37,24 +38,33 @@ const scoreTrace = (name: string): Result => {
   return result;
 };
 
-console.log(TITLE_ROW);
-const results = (names.length > 0 ? names : storedNames).map(scoreTrace);
-const groups = Map.groupBy(results, ({ name }) => (isSetAside(name) ? 'set aside' : 'for tuning'));
-for (const [title, group] of groups) console.log(`\n${totalRows(title, group)}`);
+const scoreAndCompare = (): void => {
+  console.log(TITLE_ROW);
+  const results = (names.length > 0 ? names : storedNames).map(scoreTrace);
+  const groups = Map.groupBy(results, ({ name }) => (isSetAside(name) ? 'set aside' : 'for tuning'));
+  for (const [title, group] of groups) console.log(`\n${totalRows(title, group)}`);
 
-const accepted = readAcceptedScores();
-const problems = [
-  ...results.flatMap((result) => regressionsOf(result, accepted.get(result.name))),
-  ...[...accepted.keys()].flatMap((name) =>
-    storedNames.includes(name) ? [] : `The trace ${name} is missing.`,
-  ),
-];
-if (flags.has('accept')) {
-  const keptScores = [...accepted].filter(([name]) => storedNames.includes(name));
-  writeAcceptedScores(new Map([...keptScores, ...results.map(({ name, score }) => [name, score] as const)]));
-} else if (problems.length > 0) {
-  console.error(
-    `\n${problems.join('\n')}\nRead a trace with --story NAME. If the change is right, run this again with --accept.`,
-  );
-  process.exitCode = 1;
-}
+  const accepted = readAcceptedScores();
+  const problems = [
+    ...results.flatMap((result) => regressionsOf(result, accepted.get(result.name))),
+    ...[...accepted.keys()].flatMap((name) =>
+      storedNames.includes(name) ? [] : `The trace ${name} is missing.`,
+    ),
+  ];
+  if (flags.has('accept')) {
+    const keptScores = [...accepted].filter(([name]) => storedNames.includes(name));
+    writeAcceptedScores(
+      new Map([...keptScores, ...results.map(({ name, score }) => [name, score] as const)]),
+    );
+  } else if (problems.length > 0) {
+    console.error(
+      `\n${problems.join('\n')}\nRead a trace with --story NAME. If the change is right, run this again with --accept.`,
+    );
+    process.exitCode = 1;
+  }
+};
+
+if (flags.has('ablate')) {
+  const chosenNames = names.length > 0 ? names : storedNames.filter((name) => !isSetAside(name));
+  for (const line of ablate(chosenNames, readOrRefuse)) console.log(line);
+} else scoreAndCompare();
