@@ -170,12 +170,11 @@ const withCauseFirst = (ranked: readonly Finding[]): readonly Finding[] => {
     definiteCauses.length > 0
       ? definiteCauses
       : causes.flatMap((one) => suspectsOf(one, ranked)).filter(isLostNode);
+  if (cause === undefined) return ranked;
   // A lost node accounts for one member only, whereas a dependency is likely to hit all of them.
-  const isAccountedFor = (one: Finding): boolean | undefined =>
-    isDefinite(one) ? isElsewhere(one) : (cause && !isLostNode(cause)) || one.suspects?.includes(cause?.id ?? '');
-  return cause && causes.every(isAccountedFor)
-    ? [...new Set([headlineFor(cause, ranked), ...ranked])]
-    : ranked;
+  const isAccountedFor = (one: Finding): boolean =>
+    isDefinite(one) ? isElsewhere(one) : !isLostNode(cause) || one.suspects?.includes(cause.id) === true;
+  return causes.every(isAccountedFor) ? [...new Set([headlineFor(cause, ranked), ...ranked])] : ranked;
 };
 
 /** New errors of a service concern its users more than a failed job on which nothing depends. */

@@ -40,9 +40,11 @@ export const isFromRecentPast = (finding: Pick<Finding, 'kind'>): boolean => {
   return Boolean(delaysCallers ?? onlyQuotesLog ?? measuresUsers);
 };
 
-/** A limit is measured anew at each reading, unlike a wait. */
-export const isLimit = (finding: Pick<Finding, 'kind'>): boolean =>
-  detectorOf(finding).delaysCallers === true && !detectorOf(finding).isTransient;
+/** A limit is measured anew at each reading, whereas waits and lost packets are remembered. */
+export const isLimit = (finding: Pick<Finding, 'kind'>): boolean => {
+  const { delaysCallers, isTransient, isNetworkFault } = detectorOf(finding);
+  return delaysCallers === true && !isTransient && !isNetworkFault;
+};
 
 const isFailingEntryPoint = (finding: Finding): boolean =>
   detectorOf(finding).measuresUsers === true && finding.subjects.length === 0;
@@ -56,14 +58,16 @@ export const failsChecks = (finding: Finding, cluster: ClusterHealth): boolean =
     ({ verdict }) => verdict !== 'ok',
   );
 
-/** Whether the problem can end by itself. A unit that is down cannot, and two leaders must never be waited out. */
+/** Whether the problem can end by itself. A failed unit or program cannot, and two leaders must never be waited out. */
 export const mayFade = (finding: Finding): boolean => {
   const { role, verdict, priority, reason, recurrence, inMaintenance, causedBy } = finding;
-  const { isTransient, isStarting, isBetweenEpisodes, delaysCallers, measuresUsers } = detectorOf(finding);
+  const { isTransient, isStarting, isNetworkFault, isInferred, delaysCallers, measuresUsers } =
+    detectorOf(finding);
   if (recurrence || inMaintenance || verdict === 'late' || priority === 'split-brain') return false;
-  if (isBetweenEpisodes) return false;
   if (causedBy.length > 0) return causedBy.every(mayFade);
-  if (reason?.kind === 'internal-fault') return reason.fault.causedByPeer ?? reason.fault.kind === 'crashing';
+  if (reason?.kind === 'internal-fault') return reason.fault.kind !== 'failed';
+  // The connections that a lost node has left hanging look like a fault of the network.
+  if (isNetworkFault && isInferred) return true;
   return role === 'anomaly' || Boolean(isTransient ?? isStarting ?? delaysCallers ?? measuresUsers);
 };
 
@@ -78,7 +82,8 @@ export const isWithinReach = (
 const isWorkingOrStarting = (subject: Subject, cluster: ClusterHealth): boolean => {
   if (subject.kind === 'node') {
     const node = cluster.nodes.get(subject.node);
-    return node !== undefined && (node.reachable || (node.power !== undefined && node.power !== 'stopping'));
+    if (node === undefined || node.overdue !== undefined) return false;
+    return node.reachable || (node.power !== undefined && node.power !== 'stopping');
   }
   if (subject.kind === 'service') return cluster.services.get(subject.service)?.verdict === 'ok';
   if (subject.kind === 'step') return isSshUp(cluster, subject.node) && !subjectStep(cluster, subject);
@@ -140,7 +145,8 @@ const beganWithIncident = (incident: Incident, finding: Finding, cluster: Cluste
   )
     return true;
   // What the repaired unit itself does wrong afterwards is news: it may have been started with a bad setting.
-  const lateMs = phase === 'closed' || sharesSubject(finding, cause) ? 0 : LATE_EFFECT_MS;
+  const isOfRepairedUnit = sharesSubject(finding, cause) && !detectorOf(cause).isLostNode;
+  const lateMs = phase === 'closed' || isOfRepairedUnit ? 0 : LATE_EFFECT_MS;
   return finding.sinceMs >= beganMs - EARLIER_MS && finding.sinceMs <= readyMs + lateMs;
 };
 

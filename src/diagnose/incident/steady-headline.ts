@@ -6,7 +6,7 @@ import { hasOnlyAnomaly } from '../../model/finding.ts';
 import { isWorse } from '../health/rollup.ts';
 import { hasNoUserImpact } from '../impact/evidence.ts';
 import { isDefinite, strengthOf, strongestCause } from '../link/strength.ts';
-import { sharesSubject } from './leftovers.ts';
+import { isSameKind, sharesSubject } from './leftovers.ts';
 
 /** The checks and logs that one change affects report it within about this time of each other, ms. */
 const SETTLE_MS = 6000;
@@ -25,6 +25,7 @@ const hasBetterCause = (shown: Cluster, next: Cluster): boolean => {
   return (
     !shownCause ||
     hasNewReason ||
+    !isSameKind(cause, shownCause) ||
     strengthOf(cause) > strengthOf(shownCause) ||
     !sharesSubject(cause, shownCause)
   );

@@ -14,15 +14,7 @@ import { isBooting } from '../health/power.ts';
 import { isDefinite, strengthOf, strongestCause } from '../link/strength.ts';
 import { headlineFor, isFault, isPeripheral } from '../rank.ts';
 import { haveFailuresStopped } from '../signals/requests.ts';
-import {
-  isLimit,
-  isRepaired,
-  isSameKind,
-  isWithinReach,
-  leftoversOf,
-  mayFade,
-  sharesSubject,
-} from './leftovers.ts';
+import { isRepaired, isSameKind, isWithinReach, leftoversOf, mayFade, sharesSubject } from './leftovers.ts';
 import { isPartOfStart, isStillHarmful, withRecovery } from './recovery.ts';
 
 /** A shorter fault is taken for a restart. Nobody has repaired anything, so what follows it is diagnosed at once, ms. */
@@ -110,7 +102,7 @@ const needsFurtherRepair = (
   cluster: ClusterHealth,
 ): boolean =>
   findings
-    .filter((one) => one.role === 'cause' && !one.inMaintenance && !mayFade(one))
+    .filter((one) => one.role === 'cause' && !one.inMaintenance && !one.isRestartSeries && !mayFade(one))
     .some(
       (fault) =>
         sharesSubject(fault, incident.cause) ||
@@ -135,8 +127,9 @@ const phaseAfterRepair = (
   cluster: ClusterHealth,
 ): Incident['phase'] | undefined => {
   const elapsedMs = cluster.atMs - readyMs;
-  const isOverdue =
-    elapsedMs >= Math.min(RECOVERY_MS.most, Math.max(RECOVERY_MS.least, repairedMs - beganMs));
+  // Connections to a lost node hang until they time out, however soon it is back.
+  const faultMs = detectorOf(cause).isLostNode ? Infinity : repairedMs - beganMs;
+  const isOverdue = elapsedMs >= Math.min(RECOVERY_MS.most, Math.max(RECOVERY_MS.least, faultMs));
   const stillHangs =
     elapsedMs >= RECOVERY_MS.most &&
     leftovers.some(({ role }) => role === 'cause') &&
@@ -146,7 +139,8 @@ const phaseAfterRepair = (
   if (elapsedMs >= MEMORY_MS) return undefined;
   const hasEffects = leftovers.some(({ priority }) => priority !== 'starting');
   const isComingUp = phase === 'recovering' && !isOverdue && findings.some(isPartOfStart);
-  const mayStallAgain = detectorOf(cause).delaysCallers && !isLimit(cause) && elapsedMs < RELAPSE_MS;
+  const mayStallAgain =
+    detectorOf(cause).delaysCallers && detectorOf(cause).isTransient && elapsedMs < RELAPSE_MS;
   return hasEffects || isComingUp || mayStallAgain ? 'recovering' : 'closed';
 };
 

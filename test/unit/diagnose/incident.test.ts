@@ -1,6 +1,8 @@
 /** Tests the course of an incident on a site whose database stops, and whose pages then fail. */
 import { describe, expect, it } from 'vitest';
 import { NO_ALERTS, nextAlert } from '../../../src/commands/console/alerts.ts';
+import { canHeadlineWait } from '../../../src/diagnose/incident/steady-headline.ts';
+import { trackIncident } from '../../../src/diagnose/incident/track.ts';
 import { nextSteps } from '../../../src/diagnose/next-steps.ts';
 import { diffEvents } from '../../../src/history/events.ts';
 import { requestFailure, siteWorldWith, trafficOn } from './web-site.ts';
@@ -14,6 +16,7 @@ import {
   type World,
   withObservations,
   withSnapshot,
+  worldWithNodes,
 } from './world.ts';
 
 const pagesFail: CheckResponder = ({ service }, atMs) =>
@@ -108,4 +111,49 @@ it('a log that has stopped replaces "healthy" without an alarm, and its last lin
     sentence: 'app on node01 has logged nothing since 20:53:20, after a steady flow.',
     cause: 'its last line: sending mail 812',
   });
+});
+
+it('a partition that is inferred just as a lost node returns is a part of its recovery', () => {
+  const lost = evaluateWorld(
+    afterPolls(afterPolls(worldWithNodes(3), 3), 15, ({ node }, atMs) =>
+      node === 'node02' ? failingProbe(atMs, 'timeout') : undefined,
+    ),
+  );
+  const back = { ...evaluateWorld(afterPolls(worldWithNodes(3), 3)), atMs: lost.atMs + 2000 };
+  const partition = lost.causes.map((cause) => ({
+    ...cause,
+    id: 'partition',
+    kind: 'network-partition' as const,
+    sinceMs: back.atMs,
+  }));
+  expect(trackIncident(lost.incident, partition, back).findings[0]?.summary).toBe(
+    'node02 is back, and the cluster is recovering.',
+  );
+});
+
+it.each([
+  ['no-stream', 'recovering'],
+  ['failed', 'open'],
+])('a fault of the kind %s inside a dependant leaves the incident %s', (kind, phase) => {
+  const fault = { kind, message: 'it lags', remedy: 'look at it', sinceMs: evaluateWorld(outage).atMs };
+  const world = withObservations(outage, [
+    { kind: 'titles', node: 'node01', response: [{ unit: 'pooler.service', fault }] },
+  ]);
+  expect(evaluateWorld(poll(poll(world, 2, ['database']), 6, [])).incident?.phase).toBe(phase);
+});
+
+it('the header waits with a fault that only shrinks, but not with one that gets worse or has a new cause', () => {
+  const inactive = [makeUnit('app', { active: 'inactive', sub: 'dead' })];
+  const both = poll(healthy, 4, ['app']);
+  const one = evaluateWorld(withSnapshot(healthy, 'node01', inactive));
+  const shrunk = evaluateWorld(
+    withSnapshot(
+      both,
+      'node02',
+      ['database', 'pooler', 'app', 'web', 'proxy'].map((name) => makeUnit(name)),
+    ),
+  );
+  expect(canHeadlineWait(evaluateWorld(both), shrunk)).toBe(true);
+  expect(canHeadlineWait(one, evaluateWorld(both))).toBe(false);
+  expect(canHeadlineWait(evaluateWorld(both), evaluateWorld(poll(both, 2, ['database'])))).toBe(false);
 });
