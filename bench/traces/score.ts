@@ -75,6 +75,10 @@ const isDistraction = (finding: Finding | undefined, places: readonly string[], 
 const leadingFinding = ({ headline, findings }: Cluster): Finding | undefined =>
   findings.find(({ id }) => id === headline.causes?.[0]?.id) ?? findings[0];
 
+/** The finding that gives the header its colour. An anomaly may have the headline, but has no colour. */
+const alarmingFinding = (cluster: Cluster): Finding | undefined =>
+  leadingFinding({ ...cluster, findings: cluster.findings.filter(({ role }) => role !== 'anomaly') });
+
 const judgeCause = (
   cluster: Cluster,
   { causes, distractions, evidence }: Truth,
@@ -122,7 +126,9 @@ export const judge = (
     isHealthy,
     userFails,
     isFalseCalm: userFails && (isHealthy || /no user impact/iu.test(headline.users ?? '')),
-    isFalseAlarm: unjustifiedVerdicts(timeline, atMs).includes(headline.verdict) && !isDistracted,
+    isFalseAlarm:
+      unjustifiedVerdicts(timeline, atMs).includes(headline.verdict) &&
+      !isDistraction(alarmingFinding(cluster), truth.distractions, cluster),
     isTooMild: userFails && isOutageAt(timeline, atMs) && ['ok', 'degraded'].includes(headline.verdict),
     cause: hasFaultBegun ? judgeCause(cluster, truth, userFails) : 'none',
   };

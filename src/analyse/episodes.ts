@@ -3,6 +3,8 @@
  * the current episode is compared with that of the past. All times are in ms on one clock.
  */
 
+import { isUnusual } from './baseline.ts';
+
 export type Span = { readonly fromMs: number; readonly toMs: number };
 
 export type Bin = Span & { readonly count: number };
@@ -29,8 +31,6 @@ const REPEATS = { bins: 4, orEvents: 30, forMs: 12_000 };
 const FIRST_EPISODE = { bins: 3, forMs: 3000 };
 /** An episode ends after this many of its usual pauses, within these limits. */
 export const SILENCE = { pauses: 5, minMs: 10_000, maxMs: 180_000 };
-/** An episode is new if its rate is this many times that of the past. */
-const NEW_FACTOR = 5;
 /** Only episodes older than this show that bursts are usual. More recent ones may belong to the current fault. */
 const OLD_EPISODE_MS = 900_000;
 /** An episode that has lasted this long is the normal state. */
@@ -133,7 +133,7 @@ export const unusualEpisode = (
   const earlierEnds = bins.filter((_, index) => (pauses[index] ?? 0) > silenceMs);
   const isUsual = resemblesEarlierEpisodes({ fromMs, toMs, count }, earlierEnds, earlierCount);
   const countAtThisRate = eventsPerMs * observedMs({ fromMs: knownSinceMs, toMs: fromMs }, unread);
-  const isNew = countAtThisRate >= NEW_FACTOR * (earlierCount + 1);
+  const isNew = isUnusual(countAtThisRate, earlierCount + 1);
   if (isUsual || nowMs - fromMs >= MAX_EPISODE_MS || (!isNew && earlierCount > 0)) return undefined;
   return { fromMs, toMs, count, perMinute: eventsPerMs * 60_000, silenceMs, isNew };
 };

@@ -6,6 +6,7 @@
 
 import { pick } from '../model/collections.ts';
 import type { Suspicion } from '../model/focus.ts';
+import { isUnusual } from './baseline.ts';
 import type { FlowReading } from './flows.ts';
 
 /** The usual levels are learned during this much time without a sign of slowness, ms. */
@@ -18,8 +19,6 @@ const FORGET_MS = 600_000;
 const HOLD_MS = 15_000;
 /** The same for a wait while clients suffer. With little traffic, few readings catch a request in progress, ms. */
 const INCIDENT_HOLD_MS = 90_000;
-/** A duration or a number of connections is unusual above this multiple of its usual level. */
-const UNUSUAL_FACTOR = 3;
 const MAX_FLOWS = 500;
 const MAX_IDS = 200;
 
@@ -56,8 +55,8 @@ const raiseLevel = (level: Level | undefined, samples: FlowReading['samples']): 
 });
 
 const exceeds = ({ kind, samples }: FlowReading, usual: Level): boolean => {
-  if (kind === 'incoming' || kind === 'outgoing') return samples.length > UNUSUAL_FACTOR * usual.count;
-  const isLonger = longestMs(samples) > UNUSUAL_FACTOR * usual.ms;
+  if (kind === 'incoming' || kind === 'outgoing') return isUnusual(samples.length, usual.count);
+  const isLonger = isUnusual(longestMs(samples), usual.ms);
   return isLonger || (kind !== 'slow-path' && samples.length > usual.count);
 };
 

@@ -2,10 +2,11 @@
 
 import type { RequestCount } from '../model/measurement-schema.ts';
 import type { UnitTraffic } from '../model/traffic.ts';
+import { isUnusual } from './baseline.ts';
 import { countOf } from './request-counts.ts';
 
-/** A request is slow if it takes `factor` times as long as usual, and at least `leastMs`. */
-const SLOW = { factor: 4, leastMs: 750 };
+/** A shorter request is never slow, ms. */
+const MIN_SLOW_MS = 750;
 /** A mean of fewer requests says too little. */
 const MIN_REQUESTS = 5;
 /** The past weighs as much as this many requests, so that the usual duration follows a gradual change. */
@@ -21,8 +22,7 @@ export type UsualDurations = Map<
   { readonly count: number; readonly ms: number; readonly atMs: number }
 >;
 
-export const isMuchSlower = (ms: number, usualMs: number): boolean =>
-  ms >= Math.max(SLOW.leastMs, SLOW.factor * usualMs);
+export const isMuchSlower = (ms: number, usualMs: number): boolean => isUnusual(ms, usualMs, MIN_SLOW_MS);
 
 /** The path's usual duration; undefined until it has been answered in time often enough. */
 export const usualMsOf = (usual: UsualDurations, path: string): number | undefined => {
@@ -95,8 +95,8 @@ export const p95Of = (requests: readonly RequestCount[]): number | undefined => 
   })?.ms;
 };
 
-/** The p95 is unusual at `factor` times its usual value, and from `leastMs` on. Fewer `requests` have no stable p95. */
-const SLOW_TAIL = { factor: 10, leastMs: 500, requests: 60 };
+/** The p95 is unusual only from `leastMs` on, and varies `spread` times as much as a mean. Fewer `requests` have no stable p95. */
+const SLOW_TAIL = { leastMs: 500, spread: 2.5, requests: 60 };
 /** The weight of one interval in the usual p95. */
 const TAIL_WEIGHT = 0.05;
 
@@ -113,8 +113,9 @@ export const nextTail = (
   if (ms === undefined || countOf(requests) < SLOW_TAIL.requests) return tail && { usualMs: tail.usualMs };
   const { usualMs = ms, sinceMs = atMs } = tail ?? {};
   if (atMs - sinceMs > REBASELINE_MS) return { usualMs: ms };
-  const isUnusual = ms >= Math.max(SLOW_TAIL.leastMs, SLOW_TAIL.factor * usualMs);
-  return isUnusual ? { usualMs, sinceMs } : { usualMs: usualMs + TAIL_WEIGHT * (ms - usualMs) };
+  return isUnusual(ms, SLOW_TAIL.spread * usualMs, SLOW_TAIL.leastMs)
+    ? { usualMs, sinceMs }
+    : { usualMs: usualMs + TAIL_WEIGHT * (ms - usualMs) };
 };
 
 /** The published form of an unusual p95. */

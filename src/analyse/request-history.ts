@@ -10,6 +10,7 @@
 import { isServerError } from '../logs/access/outcome.ts';
 import type { RequestCount } from '../model/measurement-schema.ts';
 import type { PathTraffic, RequestFailure, UnitTraffic } from '../model/traffic.ts';
+import { UNUSUAL_FACTOR } from './baseline.ts';
 import { badShare, type Counts, countOf, shareOf, sum, sumCounts, total } from './request-counts.ts';
 import type { UsualDurations } from './request-durations.ts';
 import {
@@ -102,8 +103,6 @@ const EXPIRY_MS = { least: 20_000, most: 300_000 };
 /** Traffic has stopped if `requests` expected ones are missing. That is reported from `leastMs` until `mostMs`. */
 const SILENCE = { requests: 12, leastMs: 15_000, mostMs: 900_000 };
 
-/** A share of bad requests is clearly higher or lower than another if they differ by this factor. */
-const CLEAR_FACTOR = 4;
 const MAJORITY = 0.5;
 /** The successes of a run, or of one interval, count as undiminished if they reach this share of the expected ones. */
 const UNDIMINISHED_SHARE = { run: 0.8, interval: 0.85 };
@@ -134,7 +133,7 @@ const isBad = ({ path, category }: Series, outcome: string): boolean => {
 
 /** The share of bad requests that begins a run: clearly above the usual one, or halfway from that to 100 %. */
 const unusualShareOf = ({ category, usual }: Series): number =>
-  Math.max(MIN_BAD_SHARE[category], Math.min(CLEAR_FACTOR * badShare(usual), (1 + badShare(usual)) / 2));
+  Math.max(MIN_BAD_SHARE[category], Math.min(UNUSUAL_FACTOR * badShare(usual), (1 + badShare(usual)) / 2));
 
 /** How unlikely the run is at the usual share of bad requests: the logarithm of the ratio of the two likelihoods. */
 const surpriseOf = ({ usual }: Series, run: FailureRun): number => {
@@ -191,7 +190,7 @@ const hasRecovered = (series: Series, run: FailureRun): boolean => {
   const firstIndex = series.recent.findLastIndex(
     (_, at) => at < series.recent.length - 1 && total(sumCounts(series.recent.slice(at))) >= neededRequests,
   );
-  const limit = Math.min(unusualShareOf(series), badShare(run) / CLEAR_FACTOR);
+  const limit = Math.min(unusualShareOf(series), badShare(run) / UNUSUAL_FACTOR);
   return firstIndex >= 0 && badShare(sumCounts(series.recent.slice(firstIndex))) < limit;
 };
 

@@ -7,7 +7,7 @@ import { assessmentOf } from '../model/lookup.ts';
 import { assessHealth } from './assess.ts';
 import { DETECTORS } from './detectors/list.ts';
 import type { EvaluationInput } from './health/evaluation-input.ts';
-import { trackIncident } from './incident/track.ts';
+import { trackIncident, withSymptomKept } from './incident/track.ts';
 import { linkSymptoms } from './link/link.ts';
 import { rank } from './rank.ts';
 import { summarise } from './summary/summarise.ts';
@@ -32,7 +32,11 @@ export const evaluateCluster = (
   // 4. Which matters most?
   const ranked = rank(linked, health);
   // 5. How does the incident go on? Its cause keeps the headline, and accounts for what it leaves behind.
-  const { findings, incident } = trackIncident(previous?.incident, ranked, health);
+  const { findings, incident } = trackIncident(
+    previous?.incident,
+    withSymptomKept(previous?.findings[0], ranked),
+    health,
+  );
   // 6. The verdict and the headline follow from that list.
   const summary = summarise(findings, incident, health, previous);
   // 7. The findings become part of the instances' states. Caches are keyed by `health`, so it is kept if possible.

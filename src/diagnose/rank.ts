@@ -177,12 +177,23 @@ const withCauseFirst = (ranked: readonly Finding[]): readonly Finding[] => {
   return causes.every(isAccountedFor) ? [...new Set([headlineFor(cause, ranked), ...ranked])] : ranked;
 };
 
-/** New errors of a service concern its users more than a failed job on which nothing depends. */
-const withErrorsBeforeJobs = (ranked: readonly Finding[], cluster: ClusterHealth): readonly Finding[] => {
-  const causes = ranked[0] ? causesOf(ranked[0]) : [];
-  const areOnlyJobs = causes.length > 0 && causes.every((cause) => isIsolatedTimerJob(cause, cluster));
-  const errors = ranked.find(({ priority }) => priority === 'log-errors');
-  return areOnlyJobs && errors ? [...new Set([errors, ...ranked])] : ranked;
+/** An anomaly is news for this long, ms. */
+const NEWS_MS = 300_000;
+
+/** A warning, or a failed job on which nothing depends. Most clusters have one, so it must not hide the first signs of an outage. */
+export const isSideIssue = (finding: Finding, cluster: ClusterHealth): boolean =>
+  (finding.priority === 'warning' && finding.verdict === 'degraded') ||
+  (causesOf(finding).length > 0 && causesOf(finding).every((cause) => isIsolatedTimerJob(cause, cluster)));
+
+/** Puts new errors, waits and other anomalies before side issues. */
+const withNewsBeforeSideIssues = (ranked: readonly Finding[], cluster: ClusterHealth): readonly Finding[] => {
+  const [first] = ranked;
+  if (first === undefined || !isSideIssue(first, cluster)) return ranked;
+  const news = ranked.find(
+    ({ priority, sinceMs }) =>
+      priority === 'log-errors' || (priority === 'anomaly' && cluster.atMs - sinceMs < NEWS_MS),
+  );
+  return news ? [...new Set([news, ...ranked])] : ranked;
 };
 
 /** The findings, the most important first. Equal ones keep their order. */
@@ -196,5 +207,5 @@ export const rank = (findings: readonly Finding[], cluster: ClusterHealth): read
   const sorted = sortByScores(findings, (finding) =>
     sortKey(finding, headlineCauseIds, cluster).map((part) => -part),
   );
-  return withErrorsBeforeJobs(withCauseFirst(sorted), cluster);
+  return withNewsBeforeSideIssues(withCauseFirst(sorted), cluster);
 };

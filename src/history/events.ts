@@ -7,6 +7,7 @@ import { concurrentLeadersOf } from '../diagnose/health/split.ts';
 import { asObserved } from '../diagnose/impact/dependants.ts';
 import { causeText } from '../diagnose/reasons/cause-text.ts';
 import { reasonText } from '../diagnose/reasons/text.ts';
+import { verdictSentence } from '../diagnose/summary/headline.ts';
 import type { Cluster, ClusterEvent, InstanceState, NodeState, ServiceState } from '../model/cluster.ts';
 import { EPISODES_TO_RECUR } from '../model/fault-series.ts';
 import { type Finding, hasSubject, instanceSubject } from '../model/finding.ts';
@@ -14,7 +15,7 @@ import { type InstanceId, instanceId } from '../model/inventory.ts';
 import { isNodeUnreachable, isOverdue } from '../model/lookup.ts';
 import { listNodes } from '../model/text/name-lists.ts';
 
-type Change = Pick<ClusterEvent, 'subject' | 'from' | 'to' | 'reason'>;
+type Change = Pick<ClusterEvent, 'subject' | 'from' | 'to' | 'reason' | 'incidentBeganMs'>;
 
 /** True if the node's own event covers this instance: the node is unreachable, or all its checks are overdue. */
 const isCoveredByNode = (state: Cluster | undefined, instance: InstanceState): boolean =>
@@ -112,11 +113,14 @@ const clusterEvent = (previous: Cluster | undefined, next: Cluster, reason: stri
   from: previous?.verdict,
   to: next.verdict,
   reason,
+  ...(next.incident && { incidentBeganMs: next.incident.beganMs }),
 });
 
 /** Returns the text of a cluster event: the headline, unless that still says "Checking …" for a healthy cluster. */
-const sentenceOf = ({ verdict, headline }: Cluster): string =>
-  verdict === 'ok' && headline.verdict === 'unknown' ? 'All units are running.' : headline.sentence;
+const sentenceOf = ({ verdict, headline, findings }: Cluster): string =>
+  verdict === 'ok' && headline.verdict === 'unknown'
+    ? 'All units are running.'
+    : verdictSentence({ findings, headline });
 
 const clusterChange = (previous: Cluster | undefined, next: Cluster): Change[] => {
   const { phase } = next.incident ?? {};

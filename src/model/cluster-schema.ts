@@ -204,6 +204,8 @@ export const eventSchema = z.object({
   from: verdictSchema.optional(),
   to: verdictSchema,
   reason: z.string(),
+  /** For the cluster: when the incident began to which this change belongs. Older recordings lack it. */
+  incidentBeganMs: number.optional(),
 });
 /** One line of the events view. */
 export type ClusterEvent = Shape<typeof eventSchema>;

@@ -233,9 +233,6 @@ export type Finding = {
 export const causesOf = (finding: Finding): readonly Finding[] =>
   finding.role === 'cause' ? [finding] : finding.causedBy;
 
-/** Whether an anomaly leads the ranked findings. The verdict `ok` must then not be shown as "healthy". */
-export const hasOnlyAnomaly = ([first]: readonly Finding[]): boolean => first?.role === 'anomaly';
-
 /** One link of a chain of evidence: "iam@node02 · database disconnected". */
 export type Evidence = {
   /** `cause`: all subjects of a finding together. */
@@ -250,3 +247,13 @@ export type Evidence = {
 /** The suspects of a finding among these causes, the most definite first. */
 export const suspectsOf = (finding: Finding | undefined, causes: readonly Finding[]): readonly Finding[] =>
   finding?.suspects?.flatMap((id) => causes.find((cause) => cause.id === id) ?? []) ?? [];
+
+/** The finding that makes the header yellow or red although an anomaly has the headline; usually undefined. */
+export const alarmBehindAnomaly = (findings: readonly Finding[]): Finding | undefined =>
+  findings[0]?.role === 'anomaly'
+    ? findings.find(({ verdict }) => verdict === 'degraded' || verdict === 'down')
+    : undefined;
+
+/** Whether the ranked findings raise no alarm, but the cluster cannot be called healthy either. */
+export const hasOnlyAnomaly = (findings: readonly Finding[]): boolean =>
+  findings[0]?.role === 'anomaly' && alarmBehindAnomaly(findings) === undefined;

@@ -59,7 +59,7 @@ export type ErrorPattern = Shape<typeof errorPatternSchema>;
 
 export const logErrorsSchema = z.object({
   errors: z.array(repeatingErrorSchema),
-  /** All recent errors, also the usual ones. They are only displayed. Absent if there are none. */
+  /** All recent errors, also the usual ones. Absent if there are none. */
   patterns: z.array(errorPatternSchema).optional(),
   /** The units whose steady flow of lines has stopped at `sinceMs`. Recordings omit `text`, which is the last line. */
   silences: z

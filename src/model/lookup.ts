@@ -285,3 +285,13 @@ export const nodeAtAddress = (
   const { nodes } = inventory;
   return (nodes.find(({ address }) => address === host) ?? nodes.find(({ name }) => hasAddress(name)))?.name;
 };
+
+/** The checks whose last polls have failed, although their instances still count as healthy. Usually empty. */
+export const unconfirmedFailures = oncePerCluster(({ facts, instances }) => [
+  ...facts.checks
+    .values()
+    .filter(
+      ({ failuresInRow, lastOk, target }) =>
+        failuresInRow > 0 && lastOk && instances.get(target.instance)?.verdict === 'ok',
+    ),
+]);

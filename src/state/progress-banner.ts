@@ -13,7 +13,14 @@ import { singleActionOf } from '../model/actions/rollouts.ts';
 import { verbs } from '../model/actions/verbs.ts';
 import type { Cluster, Verdict } from '../model/cluster.ts';
 import { type Finding, hasOnlyAnomaly, hasSubject, type Subject, subjectNode } from '../model/finding.ts';
-import { instancesAmong, sshFailureOf, subjectStep, subjectUnit, subjectUnitName } from '../model/lookup.ts';
+import {
+  assessmentOf,
+  instancesAmong,
+  sshFailureOf,
+  subjectStep,
+  subjectUnit,
+  subjectUnitName,
+} from '../model/lookup.ts';
 import type { Rollout } from '../model/rollout.ts';
 import { allHardDependencies, serviceByUnit } from '../model/topology/graph.ts';
 import { BOOT_MAX_MS, elapsedOnNode, hasFailed, isSystemBooting, isSystemUp } from '../model/unit-state.ts';
@@ -107,24 +114,31 @@ const clusterBootStartMs = (state: AppState): number | undefined => {
 /** Updates the fields that the header carries from one evaluation to the next. */
 export const withHeaderHistory = (before: AppState, state: AppState): AppState => {
   const previous = before.debouncedCluster ?? before.cluster;
+  const sentenceSource = before.sentenceSource ?? previous;
   const isLive = state.mode.source !== 'past';
   const { headline, findings } = state.cluster;
   const isHealthy = isLive && headline.verdict === 'ok' && !hasOnlyAnomaly(findings);
   return {
     ...state,
-    debouncedCluster:
-      isLive && (isTransientChange(previous, state.cluster) || canHeadlineWait(previous, state.cluster))
-        ? previous
-        : undefined,
+    debouncedCluster: isLive && isTransientChange(previous, state.cluster) ? previous : undefined,
+    sentenceSource:
+      isLive && !state.fleet && canHeadlineWait(sentenceSource, state.cluster) ? sentenceSource : undefined,
     bootSinceMs: clusterBootStartMs(state),
     healthySinceMs: isHealthy ? (state.healthySinceMs ?? state.nowMs) : undefined,
   };
 };
 
-/** Returns the state for the header, which keeps the previous evaluation during a transient change. */
-export const headerState = oncePerState((state) =>
-  state.debouncedCluster === undefined ? state : { ...state, cluster: state.debouncedCluster },
-);
+/** Returns the state for the header, which keeps the previous evaluation, or its sentence, during a transient change. */
+export const headerState = oncePerState((state): AppState => {
+  const { debouncedCluster: cluster = state.cluster, sentenceSource } = state;
+  if (sentenceSource === undefined) return cluster === state.cluster ? state : { ...state, cluster };
+  const headline = {
+    ...cluster.headline,
+    sentence: sentenceSource.headline.sentence,
+    isUnexplained: undefined,
+  };
+  return { ...state, cluster: { ...cluster, headline, assessment: assessmentOf(cluster) } };
+});
 
 /** True if a subject of the finding has already worked in this boot, so that it no longer counts as starting. */
 const hasWorked = (cluster: Cluster, { subjects }: Finding): boolean =>

@@ -2,7 +2,7 @@
 
 import { rolloutName } from '../act/plan/rollout-text.ts';
 import { evaluateCluster } from '../diagnose/evaluate.ts';
-import { withFleet } from '../diagnose/fleet/headline.ts';
+import { withFleet, withIncident } from '../diagnose/fleet/headline.ts';
 import { lagOf, pausedMsOf } from '../facts/console-lag.ts';
 import { applyObservations, carryOverFacts } from '../facts/fold-facts.ts';
 import { diffEvents, isRepetition } from '../history/events.ts';
@@ -40,7 +40,8 @@ const reevaluate = (state: AppState): AppState => {
     facts,
     options,
     nowMs,
-    previous: state.cluster,
+    // The incident of a fleet is not that of its directly watched nodes.
+    previous: state.fleet ? { ...state.cluster, incident: undefined } : state.cluster,
   });
   const cluster =
     state.fleet === undefined ? evaluatedCluster : withFleet(evaluatedCluster, state.fleet, nowMs);
@@ -149,7 +150,10 @@ const apply = (state: AppState, event: AppEvent): StateChange => {
     case 'copy-view-settings':
       return withViewSettings(state, event.ui);
     case 'fleet':
-      return keepCursorInPlace(state, reevaluate({ ...state, fleet: event.report }));
+      return keepCursorInPlace(
+        state,
+        reevaluate({ ...state, fleet: withIncident(state.fleet, event.report, state.topology, state.nowMs) }),
+      );
     case 'action':
       return { ...state, rollouts: withAction(state.rollouts, event.action) };
     case 'rollout':

@@ -290,6 +290,8 @@ export type AppState = DisplayedData & {
   readonly interrupted?: InterruptedRollout;
   /** The previous evaluation, which the header keeps showing while a change may be transient. */
   readonly debouncedCluster?: Cluster;
+  /** An earlier evaluation, whose sentence the header keeps until the new one has settled. */
+  readonly sentenceSource?: Cluster;
   /** Set while the logs view is open. */
   readonly logs: LogsState | undefined;
   /** Number of logs opened so far. */

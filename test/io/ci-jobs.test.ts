@@ -3,13 +3,13 @@
  * cluster.
  */
 
-import { globSync, readFileSync } from 'node:fs';
+import { globSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { execa } from 'execa';
 import { beforeAll, expect, it } from 'vitest';
 import { CLUSTERS } from '../../bench/faults/course.ts';
 import { incidentFiles } from '../../bench/faults/incident.ts';
-import { parseScript } from '../../bench/faults/script.ts';
+import { traceNames } from '../../bench/traces/files.ts';
 import { repository } from '../e2e/driver.ts';
 
 const ciScript = join(repository, '.ci', 'full');
@@ -43,12 +43,18 @@ it.each(['plasmacloud', 'cloud', 'shop'])('has a job for the first boot of %s', 
   expect(commands).toContainEqual(expect.stringContaining(`LAB_CLUSTER=${cluster} LAB_FIRST_BOOT=1`));
 });
 
-it('has CI jobs for each incident script, for the --fixed run, and for each healthy cluster', () => {
-  for (const file of incidentFiles().filter((path) => basename(path) !== 'run.sh'))
-    expectAllShards(`--incidents --cluster ${parseScript(readFileSync(file, 'utf8')).cluster} `);
+it('has CI jobs for the --fixed run, and for each healthy cluster', () => {
   expectAllShards('--fixed');
   for (const cluster of CLUSTERS)
     expect(commands).toContainEqual(expect.stringContaining(`--healthy 10 --cluster ${cluster}`));
+});
+
+it('has a trace, which the gate replays, of each incident script and each healthy cluster', () => {
+  const scripts = incidentFiles()
+    .map((path) => basename(path, '.sh'))
+    .filter((name) => name !== 'run');
+  const names = [...scripts, ...CLUSTERS.map((cluster) => `healthy-${cluster}`)];
+  expect(names.filter((name) => !traceNames().includes(name))).toEqual([]);
 });
 
 it('rejects an unknown job name before running any job', async () => {

@@ -22,8 +22,6 @@ export default {
   ignorePatterns: [
     // Stryker would rewrite tsconfig.json through a compiler API that TypeScript 7 no longer has.
     '/tsconfig.json',
-    // The corpus has symbolic links to folders, which Stryker cannot copy.
-    '/test/fixtures/corpus',
     '/.node',
     '/coverage',
     '/dist',

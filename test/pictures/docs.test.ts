@@ -91,7 +91,7 @@ it('the screenshots of a first boot and of a failed join step are up to date', a
 });
 
 it('the screenshot of the recorded web site fault is up to date', async () => {
-  const recording = resolve('test/fixtures/corpus/forgotten-transaction-blocks-the-orders');
+  const recording = resolve('src/demo/web-site');
   const { screen, skip } = await openScene({ args: ['replay', recording], columns: 132, rows: 34 });
   await skip(115_000);
   await screen.until(/requests fail.*waits for a lock/su);

@@ -115,20 +115,19 @@ it('counts reboots as a recurring fault only if the console did not request them
   ]);
 });
 
-it('reports three manual restarts of iam, a minute apart, as one recurring fault, and is healthy again once the restarts stop', async () => {
+it('takes five manual restarts of iam for planned, reports six as one recurring fault, and is healthy again once the restarts stop', async () => {
   const { world, clock, run, open } = simulate();
   const restart = async () => {
     world.request('node02', 'restart', 'iam.service');
     await clock.advance(60_000);
   };
-  await restart();
-  await restart();
+  for (let count = 0; count < 5; count++) await restart();
   const screen = await open([], { columns: 100, rows: 15 });
   await screen.until(HEALTHY);
   await restart();
   await screen.until('iam on node02 fails repeatedly: it is restarted.');
   const { causes } = JSON.parse((await run('status', '--json')).stdout);
-  expect(causes).toMatchObject([{ services: ['iam'], recurrence: { count: 3 } }]);
+  expect(causes).toMatchObject([{ services: ['iam'], recurrence: { count: 6 } }]);
   await screen.until(HEALTHY, 120_000);
 });
 

@@ -10,6 +10,7 @@
 import { detectorOf } from '../../diagnose/detectors/list.ts';
 import { causeText } from '../../diagnose/reasons/cause-text.ts';
 import { lastStarts } from '../../diagnose/summary/episodes.ts';
+import { verdictSentence } from '../../diagnose/summary/headline.ts';
 import type { Cluster, Headline, Verdict } from '../../model/cluster.ts';
 import { type Finding, subjectName } from '../../model/finding.ts';
 import { sshFailureOf } from '../../model/lookup.ts';
@@ -234,7 +235,7 @@ const alertForGrade = (
 ): AlertDecision => {
   const { headline, atMs } = cluster;
   const isHealthy = grade === 'healthy';
-  const topic = (isHealthy ? state.topic : dueCauses[0]?.id) ?? headline.sentence;
+  const topic = (isHealthy ? state.topic : dueCauses[0]?.id) ?? verdictSentence(cluster);
   const { hasUnreportedRecovery: _, ...clearedState } = state;
   if (grade === state.grade && topic === state.topic) return { state: clearedState };
 
@@ -250,7 +251,7 @@ const alertForGrade = (
     state: { ...clearedState, grade, topic, reportedAtMs },
     alert: {
       verdict: alertVerdict(cluster),
-      sentence: `${prefix}${headline.sentence}`,
+      sentence: `${prefix}${verdictSentence(cluster)}`,
       users: withoutGuess(headline),
       cause: headline.cause ?? '',
     },

@@ -214,7 +214,8 @@ const sampleCache = oncePerCluster(() => new Map<Finding, readonly NodeName[]>()
 export const nodesToDiagnose = (causes: readonly Finding[], cluster: Cluster): ReadonlySet<NodeName> => {
   const samplesByCause = sampleCache(cluster);
   for (const cause of causes) {
-    const isSkipped = detectorOf(cause).isStarting || (cause.role === 'warning' && !cause.isUnexplained);
+    const { isStarting, isUnconfirmed } = detectorOf(cause);
+    const isSkipped = isStarting || isUnconfirmed || (cause.role === 'warning' && !cause.isUnexplained);
     if (!isSkipped && !samplesByCause.has(cause)) samplesByCause.set(cause, sampleNodes(cause, cluster));
   }
   return new Set(causes.flatMap((cause) => samplesByCause.get(cause) ?? []));

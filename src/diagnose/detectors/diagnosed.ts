@@ -1,20 +1,23 @@
 /**
  * Detects the causes that a node's diagnostics prove about a failing instance: a firewall, a wrong listening address or
- * port, a port that another unit holds, an exhausted task limit, or a name that does not resolve.
+ * port, a port that another unit holds, or a name that does not resolve.
  */
 
 import { instanceSubject } from '../../model/finding.ts';
-import { instancesAmong, oncePerCluster, suspectInstances } from '../../model/lookup.ts';
+import { instancesAmong } from '../../model/lookup.ts';
 import { isActivating } from '../../model/unit-state.ts';
 import type { DiagnosedFault } from '../health/diagnostics.ts';
-import { diagnosedFaultOf, testConnectionsTo } from '../health/diagnostics.ts';
+import { diagnosedFaults, testConnectionsTo } from '../health/diagnostics.ts';
 import { filteredText } from '../reasons/host-text.ts';
 import { actionStep } from '../steps/proposal.ts';
 import type { Detector, DetectorDescription, Template } from './detector.ts';
 import { instanceDetector } from './detector.ts';
 
+/** `limits.ts` reports a task limit. */
+type PortOrNameFault = Exclude<DiagnosedFault, { kind: 'task-limit' }>;
+
 /** Returns a short description of the fault, and the manual step that fixes it. */
-const describeFault = (fault: DiagnosedFault): readonly [why: string, advice: Template] => {
+const describeFault = (fault: PortOrNameFault): readonly [why: string, advice: Template] => {
   switch (fault.kind) {
     case 'port-filtered':
       return [
@@ -31,11 +34,6 @@ const describeFault = (fault: DiagnosedFault): readonly [why: string, advice: Te
         `listens on port ${fault.other}, not ${fault.port}`,
         ({ instances }) => `correct the port on which it listens: ${instances}`,
       ];
-    case 'task-limit':
-      return [
-        `out of tasks, TasksMax=${fault.limit}`,
-        ({ instances }) => `raise TasksMax=, or find what uses them: ${instances}`,
-      ];
     case 'port-in-use':
       return [
         `port ${fault.port} is held by ${fault.unit}${fault.uid ? ` (uid ${fault.uid})` : ''}`,
@@ -49,11 +47,7 @@ const describeFault = (fault: DiagnosedFault): readonly [why: string, advice: Te
   }
 };
 
-const diagnosedFaults = oncePerCluster(
-  (cluster) => new Map(suspectInstances(cluster).map((one) => [one, diagnosedFaultOf(one, cluster)])),
-);
-
-const detectorFor = (description: DetectorDescription & Pick<DiagnosedFault, 'kind'>): Detector =>
+const detectorFor = (description: DetectorDescription & Pick<PortOrNameFault, 'kind'>): Detector =>
   instanceDetector({
     ...description,
     isInferred: true,
@@ -120,9 +114,4 @@ export const DIAGNOSTIC_DETECTORS: readonly Detector[] = [
     }),
     suggestsUndo: true,
   },
-  detectorFor({
-    kind: 'task-limit',
-    title: 'Task limit reached',
-    condition: 'A failing unit has as many tasks as TasksMax allows.',
-  }),
 ];

@@ -16,6 +16,7 @@ import { formatLatency } from '../../model/text/durations.ts';
 import { listNodes } from '../../model/text/name-lists.ts';
 import { isSystemOrJob, serviceByName, serviceTitle } from '../../model/topology/graph.ts';
 import type { Flow, FlowLevel, NodeWaits, UnitLimit } from '../../model/traffic.ts';
+import { diagnosedFaults } from '../health/diagnostics.ts';
 import { asSentence } from '../impact/user-impact.ts';
 import { delaysOf, hasBaseline, instanceOfUnit, withInstances } from '../signals/delays.ts';
 import { dependencyPaths } from '../signals/dependencies.ts';
@@ -84,9 +85,9 @@ const LIMITS: Readonly<Record<UnitLimit['kind'], LimitDescription>> = {
     remedy: (limit) => `raise MemoryHigh= of ${ownerText(limit)}, or find what uses the memory`,
   },
   tasks: {
-    kind: 'tasks-refused',
-    title: 'New tasks refused',
-    condition: 'The kernel refuses new processes or threads of a slow or failing unit because of TasksMax.',
+    kind: 'task-limit',
+    title: 'Task limit reached',
+    condition: 'A slow or failing unit has as many tasks as TasksMax allows, or the kernel refuses new ones.',
     label: 'task limit',
     predicate: (limit) => `has reached TasksMax=${limit.value}${ownerSuffix(limit)}`,
     remedy: (limit) => `raise TasksMax= of ${ownerText(limit)}, or find what uses the tasks`,
@@ -118,9 +119,24 @@ const LIMITS: Readonly<Record<UnitLimit['kind'], LimitDescription>> = {
   },
 };
 
-const unitLimits = oncePerCluster((cluster) =>
-  withInstances(cluster, cluster.facts.limits, (limits) => limits),
-);
+/** The limits that the kernel has just enforced, and the task limits that failing units are seen to have used up. */
+const unitLimits = oncePerCluster((cluster) => {
+  const enforced = withInstances(cluster, cluster.facts.limits, (limits) => limits);
+  const usedUp = [...diagnosedFaults(cluster)].flatMap(([instance, fault]) => {
+    if (fault?.kind !== 'task-limit') return [];
+    if (enforced.some((one) => one.instance === instance && one.kind === 'tasks')) return [];
+    const { unit = '' } = instance.unit ?? {};
+    return {
+      instance,
+      unit,
+      owner: unit,
+      kind: 'tasks' as const,
+      value: fault.limit,
+      sinceMs: instance.sinceMs,
+    };
+  });
+  return [...enforced, ...usedUp];
+});
 
 const limitDetector = (
   limitKind: string,
@@ -320,7 +336,7 @@ export const LIMIT_DETECTORS: readonly Detector[] = [
     kind: 'connection-hog',
     title: 'One client holds most connections',
     condition:
-      'One client has at least six connections to a slow or failing server, more than half of all, and over three times its usual number if that is known.',
+      'One client has at least six connections to a slow or failing server, more than half of all, and four times its usual number if that is known.',
     ...SLOWDOWN_FLAGS,
     isInferred: true,
     detect: (cluster) =>

@@ -18,8 +18,9 @@ import { NODE_DETECTORS } from './nodes.ts';
 import { PROGRESS_DETECTORS } from './progress.ts';
 import { recovering } from './recovering.ts';
 import { recurring } from './recurring.ts';
-import { CHECK_DETECTORS, PROCESS_DETECTORS } from './running.ts';
+import { CHECK_DETECTORS, earlyCheckFailures, PROCESS_DETECTORS } from './running.ts';
 import { serviceLoss } from './service-loss.ts';
+import { failingSsh } from './ssh.ts';
 import { stalledService } from './stalls.ts';
 import { TRAFFIC_DETECTORS } from './traffic.ts';
 import { UNIT_DETECTORS } from './unit-states.ts';
@@ -56,7 +57,9 @@ export const DETECTORS: readonly Detector[] = [
   backendServers,
   logErrors,
   silentLog,
+  earlyCheckFailures,
   ...WARNING_DETECTORS,
+  failingSsh,
   nearlyFullDisk,
   ...NOTICE_DETECTORS,
 ];

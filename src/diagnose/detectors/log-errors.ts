@@ -85,7 +85,7 @@ export const loggedCause: Detector = {
   kind: 'logged-error',
   title: 'Error explains a failure',
   condition:
-    'Requests or checks fail at once, and the service or a dependency has begun within a minute of that to repeat an error that states a reason.',
+    'Requests or checks fail at once, and the service or a dependency has begun within a minute of that to repeat an error that states a reason. One record is enough if it came just as the failures began.',
   isCandidate: true,
   isInferred: true,
   isTransient: true,

@@ -15,7 +15,6 @@ import { withClusterFlags } from '../../model/text/shell-quote.ts';
 import { mainServices, serviceTitle, startedAfter } from '../../model/topology/graph.ts';
 import type { Service } from '../../model/topology.ts';
 import { isInactive, isMissing } from '../../model/unit-state.ts';
-import { sshFailures, sshFailureText } from '../reasons/ssh-text.ts';
 import { reasonText } from '../reasons/text.ts';
 import type { Detection, Detector } from './detector.ts';
 import { singleDetector } from './detector.ts';
@@ -150,28 +149,6 @@ const missingData = (cluster: ClusterHealth): Partial<Detection> | undefined => 
   };
 };
 
-/** Detects nodes whose state is unknown because ssh fails and no check gives an answer. */
-const unreadableNodes = ({ nodes }: ClusterHealth): Partial<Detection> | undefined => {
-  const failures = sshFailures([...nodes.values()].filter(({ verdict }) => verdict === 'unknown'));
-  // A refused login says more than a timeout, and the operator can fix it from here.
-  const { name, failure } = failures.find((one) => one.failure.kind !== 'timeout') ?? failures[0] ?? {};
-  if (failure === undefined) return undefined;
-  const names = failures.map((one) => one.name);
-  const opening =
-    names.length === nodes.size && nodes.size > 1
-      ? 'No node can be read over ssh'
-      : `${nodesPhrase(names, nodes.size)} cannot be read over ssh`;
-  return {
-    subjects: names.map(nodeSubject),
-    verdict: 'unknown',
-    priority: 'no-ssh',
-    summary: `${opening}: ${sshFailureText(failure)}.`,
-    overridesMatrix: true,
-    detail: `ssh to ${name} · ${failure.detail}`,
-    advice: failure.remedy,
-  };
-};
-
 /** Reports that no unit of the topology exists on any node, so that it probably describes another cluster. */
 const notInstalled = ({ topology, nodes, instances, options }: ClusterHealth): Partial<Detection> | false =>
   topology.services.length > 1 &&
@@ -232,15 +209,6 @@ export const PROGRESS_DETECTORS: readonly Detector[] = [
     },
     'symptom',
     startingUp,
-  ),
-  singleDetector(
-    {
-      kind: 'no-ssh',
-      title: 'Node cannot be read',
-      condition: 'ssh to a node fails, and no check shows its state.',
-    },
-    'symptom',
-    unreadableNodes,
   ),
   singleDetector(
     {

@@ -21,7 +21,7 @@ import {
 } from '../../model/fault-series.ts';
 import { instanceSubject, nodeSubject } from '../../model/finding.ts';
 import { logLinesOn, membersOf, unitOn } from '../../model/lookup.ts';
-import type { CrashSeries, LogLine } from '../../model/observation.ts';
+import type { CrashSeries, LogLine, RestartSeries } from '../../model/observation.ts';
 import { listNames, listNodes } from '../../model/text/name-lists.ts';
 import { serviceByUnit, serviceTitle } from '../../model/topology/graph.ts';
 import { elapsedOnNode, isCrashing, RESTARTS_TO_LOOP } from '../../model/unit-state.ts';
@@ -32,6 +32,12 @@ import type { Detection, Detector } from './detector.ts';
 
 /** Restarts that have recurred for longer than this many ms are assumed to be intended. */
 const ROUTINE_MS = 12 * 3_600_000;
+
+/** An operator who tries a setting restarts a unit a few times. Without a known restarter, only more are a fault. */
+const MAX_MANUAL_RESTARTS = 5;
+
+const mayBeIntended = ({ count, firstMs = 0, lastMs, after }: RestartSeries): boolean =>
+  lastMs - firstMs > ROUTINE_MS || (after === undefined && count <= MAX_MANUAL_RESTARTS);
 
 /** Adds the times and the result from the journal to a series of crashes that began before the first snapshot. */
 const withJournal = (crashes: CrashSeries, lines: readonly LogLine[]): CrashSeries => {
@@ -114,7 +120,7 @@ const restartSeries = (cluster: ClusterHealth): readonly FaultSeries[] =>
         return { ...series, subjects: [nodeSubject(node)], services: [], why: 'it reboots' };
       const service = serviceByUnit(cluster.topology, key);
       const unit = unitOn(cluster, node, key);
-      if (!service || !unit || service.job || unit.triggers || lastMs - firstMs > ROUTINE_MS) return [];
+      if (!service || !unit || service.job || unit.triggers || mayBeIntended(recurrence)) return [];
       // systemd restarts a unit with those that it requires.
       const requiredUnits = service.requires.flatMap((name) => unitOn(cluster, node, name) ?? []);
       if (requiredUnits.some((other) => stoppedAtSameTime(unit, other))) return [];
@@ -166,7 +172,7 @@ export const recurring: Detector = {
   kind: 'recurring',
   title: 'Intermittent fault',
   condition:
-    'In short succession, a unit has crashed at least twice, or a restart, a reboot or another cause has occurred at least three times. A first crash is an anomaly for a minute.',
+    'In short succession, a unit has crashed at least twice, or a reboot or another cause has occurred at least three times. Restarts count from the third if another unit causes them, and otherwise from the sixth. A first crash is an anomaly for a minute.',
   isBetweenEpisodes: true,
   suggestsUndo: true,
   detect: (cluster, history) => {

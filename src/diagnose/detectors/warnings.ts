@@ -3,7 +3,6 @@
  * "healthy". A notice is displayed below the header. Neither changes the result of an action, or notifies anybody.
  */
 
-import { lagText } from '../../facts/console-lag.ts';
 import { claimsIn } from '../../facts/fold-facts.ts';
 import { certificateNames } from '../../facts/health-response.ts';
 import { CLOCK_UNCERTAINTY_MS, nodeTimeAt } from '../../facts/node-clock.ts';
@@ -16,13 +15,12 @@ import type { ClusterNode } from '../../model/inventory.ts';
 import { loadFault } from '../../model/load-faults.ts';
 import { oncePerCluster } from '../../model/lookup.ts';
 import type { Certificate, UnitFacts } from '../../model/observation.ts';
-import { listNames, nodesPhrase } from '../../model/text/name-lists.ts';
+import { listNames } from '../../model/text/name-lists.ts';
 import { serviceTitle } from '../../model/topology/graph.ts';
 import { checkedContainer } from '../../model/unit-internals.ts';
 import { hasFailed, isActivating, isDownForGood, isInRestartLoop, isUp } from '../../model/unit-state.ts';
 import { hasBootGrace } from '../health/power.ts';
 import { hostFaultText } from '../reasons/host-text.ts';
-import { sshFailures, sshFailureText } from '../reasons/ssh-text.ts';
 import { reasonText } from '../reasons/text.ts';
 import { logErrorsOf } from '../signals/log-errors.ts';
 import { stoppedProgramLines } from '../signals/programs.ts';
@@ -53,25 +51,6 @@ const failedUnits = ({ nodes, counts }: ClusterHealth): Partial<Detection> | und
         ? `${names[0]} has failed on ${place}.`
         : `${names.length} units have failed on ${place}: ${listNames(names)}.`,
     impact: `${counts.ok > 0 ? 'The services pass their checks. ' : ''}The impact on users is not known.`,
-  };
-};
-
-/** Reports the nodes whose ssh server has stopped or hangs, provided that ssh to another node works. */
-const deadSshd = ({ nodes, options }: ClusterHealth): Partial<Detection> | undefined => {
-  // A busy console causes timeouts by itself.
-  const isBusy = lagText(options.lag, nodes.size) !== undefined;
-  const reachableNodes = [...nodes.values()].filter(({ reachable }) => reachable);
-  const deadServers = sshFailures(reachableNodes).filter(
-    ({ failure: { kind, atJump, isHostUp } }) =>
-      !atJump && (kind === 'refused' || isHostUp || (kind === 'timeout' && !isBusy)),
-  );
-  if (deadServers.length === 0 || !reachableNodes.some(({ connection }) => connection.state === 'up'))
-    return undefined;
-  return {
-    subjects: deadServers.map(({ name }) => nodeSubject(name)),
-    why: 'ssh does not answer',
-    summary: ({ place }) => `The services answer, but ssh does not on ${place}.`,
-    impact: 'Units and disks cannot be seen there, and no action can run.',
   };
 };
 
@@ -174,16 +153,6 @@ export const WARNING_DETECTORS: readonly Detector[] = [
     },
     (_, unit) => isUp(unit) && loadFault(unit)?.textWhileRunning,
   ),
-  singleDetector(
-    {
-      kind: 'no-sshd',
-      title: 'ssh server does not answer',
-      condition:
-        'The services of a node answer, but its ssh server does not, while that of another node does.',
-    },
-    'warning',
-    deadSshd,
-  ),
 ];
 
 /** Makes a detector whose notice is the first of the lines, followed by the number of the others. */
@@ -207,18 +176,6 @@ const healthyWithReason = oncePerCluster(({ instances }) =>
 
 const instanceLine = (instance: InstanceState, text = reasonText(instance.reason)): string =>
   `${instance.service} on ${instance.node} · ${text}`;
-
-/**
- * One line for each reason why ssh fails, the most common first. Without ssh, the node's disks cannot be read and no
- * action can run there.
- */
-const sshLines = ({ nodes }: Pick<ClusterHealth, 'nodes'>): readonly string[] =>
-  [...Map.groupBy(sshFailures([...nodes.values()]), ({ failure }) => sshFailureText(failure))]
-    .toSorted(([, a], [, b]) => b.length - a.length)
-    .map(([text, group]) => {
-      const names = group.map(({ name }) => name);
-      return `ssh to ${nodes.size === 1 ? 'the node' : nodesPhrase(names, nodes.size)} fails · ${text}`;
-    });
 
 /** The problems that healthy instances would have at their next start. A merely changed unit file comes last. */
 const nextStartLines = (cluster: ClusterHealth): readonly string[] => {
@@ -263,14 +220,6 @@ export const NOTICE_DETECTORS: readonly Detector[] = [
       [...nodes.values()].flatMap(({ name, hostFaults }) =>
         hostFaults.map((fault) => `${name} · ${hostFaultText(fault)}`),
       ),
-  ),
-  noticeDetector(
-    {
-      kind: 'ssh-failed',
-      title: 'ssh fails',
-      condition: 'The ssh connection to a node fails.',
-    },
-    (cluster) => sshLines(cluster).slice(0, 1),
   ),
   noticeDetector(
     {

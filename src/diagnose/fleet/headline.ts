@@ -7,7 +7,11 @@
 import type { Cluster, Headline, Verdict } from '../../model/cluster.ts';
 import type { Fleet, FleetService } from '../../model/fleet.ts';
 import { formatAge } from '../../model/text/durations.ts';
+import type { Topology } from '../../model/topology.ts';
+import { detectorOf } from '../detectors/list.ts';
 import { countVerdicts } from '../health/rollup.ts';
+import { withRepairNote } from '../summary/headline.ts';
+import { causesInOrder, type FleetIncident, followFleet } from './incident.ts';
 
 /** The latest result of querying Prometheus. */
 export type FleetReport = {
@@ -19,6 +23,23 @@ export type FleetReport = {
   readonly staleAfterMs?: number;
   /** Why there is no newer answer, and what to do; absent while Prometheus answers. */
   readonly queryFailure?: { readonly problem: string; readonly remedy: string };
+  /** `withIncident` adds this. */
+  readonly incident?: FleetIncident;
+};
+
+/** Carries the incident from the `previous` report to the next one. Only a new evaluation advances it. */
+export const withIncident = (
+  previous: FleetReport | undefined,
+  report: FleetReport,
+  topology: Topology,
+  nowMs: number,
+): FleetReport => {
+  const { fleet } = report;
+  const isNew = fleet !== undefined && report.queryFailure === undefined && !isOutdated(report, nowMs);
+  return {
+    ...report,
+    incident: isNew ? followFleet(previous?.incident, fleet, topology, nowMs) : previous?.incident,
+  };
 };
 
 const countsOf = (services: readonly FleetService[]): Readonly<Record<Verdict, number>> => {
@@ -37,6 +58,26 @@ const isOutdated = (
   nowMs: number,
 ): boolean => dataMs !== undefined && nowMs - dataMs > staleAfterMs;
 
+const causeTexts = (
+  fleet: Fleet,
+  followed: FleetIncident | undefined,
+): Pick<Headline, 'sentence' | 'cause' | 'causeLabel'> => {
+  const { incident, causes = [] } = followed?.model ?? {};
+  if (incident?.phase === 'recovering' && causes.every((cause) => detectorOf(cause).isRecovery))
+    return {
+      sentence: 'The fault has ended, and the cluster is recovering.',
+      cause: fleet.causes[0]?.sentence,
+      causeLabel: 'symptom',
+    };
+  const [firstCause = fleet, secondCause, ...furtherCauses] = causesInOrder(fleet, incident);
+  const moreText = furtherCauses.length === 0 ? '' : ` · +${furtherCauses.length} more`;
+  return {
+    sentence: withRepairNote(firstCause.sentence, incident),
+    causeLabel: 'also',
+    cause: secondCause && `${secondCause.sentence}${moreText}`,
+  };
+};
+
 const headlineOf = (report: FleetReport, nowMs: number): Headline => {
   const { fleet, dataMs = nowMs, queryFailure } = report;
   const localProblem =
@@ -46,16 +87,11 @@ const headlineOf = (report: FleetReport, nowMs: number): Headline => {
     const sentence = `Prometheus has had no new data for ${formatAge(nowMs - dataMs)}.`;
     return { ...localProblem, verdict: 'unknown', sentence, cause: `before that: ${fleet.sentence}` };
   }
-  const { verdict, sentence, users, causes } = fleet;
-  const [, secondCause, ...furtherCauses] = causes;
-  const moreText = furtherCauses.length === 0 ? '' : ` · +${furtherCauses.length} more`;
   return {
     ...localProblem,
-    verdict,
-    sentence,
-    users,
-    causeLabel: 'also',
-    cause: secondCause && `${secondCause.sentence}${moreText}`,
+    verdict: fleet.verdict,
+    users: fleet.users,
+    ...causeTexts(fleet, report.incident),
   };
 };
 
@@ -68,6 +104,7 @@ export const withFleet = (cluster: Cluster, report: FleetReport, nowMs: number):
     ...cluster,
     headline,
     verdict: headline.verdict,
+    incident: report.incident?.model.incident,
     counts: isOutdated(report, nowMs) ? { ...countsOf([]), unknown: total } : counts,
   };
 };

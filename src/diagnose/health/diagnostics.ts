@@ -8,7 +8,7 @@ import { newLinesOn } from '../../logs/new-lines.ts';
 import type { CheckFacts, ClusterHealth, InstanceState } from '../../model/cluster.ts';
 import type { ListeningSocket, UnitDiagnostics } from '../../model/diagnostics.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import { isSshUp } from '../../model/lookup.ts';
+import { isSshUp, oncePerCluster, suspectInstances } from '../../model/lookup.ts';
 import { isLoopback, partnersOf, SSH_PORT } from '../../model/partners.ts';
 import { serviceByName, serviceByUnit } from '../../model/topology/graph.ts';
 import type { UnitName } from '../../model/topology.ts';
@@ -219,3 +219,8 @@ export const unreachablePartnersOf = (
     return shouldConnect(instance.node, to.node, attempt.port, cluster) ? { to, port: attempt.port } : [];
   });
 };
+
+/** The proven fault, if any, of each instance that is not healthy. */
+export const diagnosedFaults = oncePerCluster(
+  (cluster) => new Map(suspectInstances(cluster).map((one) => [one, diagnosedFaultOf(one, cluster)])),
+);

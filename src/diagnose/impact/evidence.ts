@@ -6,9 +6,17 @@
 
 import { isCausedByPeer } from '../../facts/health-response.ts';
 import type { ClusterHealth, InstanceState, NodeState } from '../../model/cluster.ts';
-import { isNodeUnreachable, membersOf } from '../../model/lookup.ts';
+import {
+  isNodeUnreachable,
+  isSshUp,
+  isUnhealthy,
+  membersOf,
+  suspectInstances,
+  unconfirmedFailures,
+} from '../../model/lookup.ts';
 import { allHardDependencies, serviceByUnit } from '../../model/topology/graph.ts';
 import type { Service, ServiceName } from '../../model/topology.ts';
+import type { UnitTraffic } from '../../model/traffic.ts';
 import { takesNoWrites } from '../health/host-faults.ts';
 import { verdictIgnoringSplit } from '../health/split.ts';
 import { type ServiceVerdicts, serviceImpactsOf } from './service-impact.ts';
@@ -28,6 +36,27 @@ const hasFaultOutsideVerdicts = ({ topology, facts, nodes, instances }: ClusterH
   return (
     [...nodes.values()].some(hasNodeLevelFault) ||
     [...instances.values()].filter(isHealthy).some(logsNewErrors)
+  );
+};
+
+/**
+ * Whether the rest of the cluster is seen to work during the fault: the other members have passed their latest checks,
+ * and each access log has been read since the fault began, and shows neither new failures nor a silence.
+ */
+const isRestSeenToWork = (cluster: ClusterHealth): boolean => {
+  const [faultMs = 0] = suspectInstances(cluster)
+    .filter(isUnhealthy)
+    .map(({ sinceMs }) => sinceMs)
+    .toSorted((a, b) => a - b);
+  const showsSuccess = ({ atMs, failures, silence }: UnitTraffic): boolean =>
+    atMs >= faultMs &&
+    !silence &&
+    failures.every(({ novelty }) => novelty !== 'new' && novelty !== 'suspected');
+  return (
+    unconfirmedFailures(cluster).every(
+      ({ target }) => cluster.services.get(target.service)?.verdict === 'ok',
+    ) &&
+    [...cluster.facts.traffic].every(([node, logs]) => !isSshUp(cluster, node) || logs.every(showsSuccess))
   );
 };
 
@@ -65,7 +94,7 @@ export const hasNoUserImpact = (state: ClusterHealth, affectedServices?: readonl
   // A discovered topology does not say what the cluster's users do, and an empty one is still to be discovered.
   if (topology.isDiscovered || topology.services.length === 0) return false;
   const isForecast = affectedServices !== undefined;
-  if (!isForecast && hasFaultOutsideVerdicts(state)) return false;
+  if (!isForecast && (hasFaultOutsideVerdicts(state) || !isRestSeenToWork(state))) return false;
   const impacts = serviceImpactsOf(state);
   const unhealthyMembersOf = (name: ServiceName) => membersOf(state, name).filter((one) => !isHealthy(one));
   return topology.services.every((service) => {

@@ -130,8 +130,13 @@ export const isRepaired = (
     (one) => one.id === cause.id || (isSameKind(one, cause) && sharesSubject(one, cause)),
   );
   if (!isFromRecentPast(cause)) return !isPresent;
-  if (isPresent && isLimit(cause)) return false;
-  return cause.nodes.every((node) => isSshUp(cluster, node)) && hasHarmEnded(incident, findings, cluster);
+  if ((isPresent && isLimit(cause)) || !cause.nodes.every((node) => isSshUp(cluster, node))) return false;
+  // Once a limit is lifted, the waits that are still remembered say nothing against the repair.
+  return hasHarmEnded(
+    incident,
+    isLimit(cause) ? findings.filter(({ role }) => role !== 'anomaly') : findings,
+    cluster,
+  );
 };
 
 const beganWithIncident = (incident: Incident, finding: Finding, cluster: ClusterHealth): boolean => {

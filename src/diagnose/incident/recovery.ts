@@ -19,7 +19,7 @@ const repairText = ({ cause }: Incident, cluster: ClusterHealth): string => {
   const titles = listNames(cause.services.map((name) => serviceTitle(cluster.topology, name)));
   if (isLostNode) return `${listNodes(cause.nodes)} ${cause.nodes.length === 1 ? 'is' : 'are'} back`;
   if (isFromRecentPast(cause))
-    return frontTraffic(cluster)?.perSecond ? 'Requests succeed again' : 'The waits or errors have stopped';
+    return frontTraffic(cluster)?.perSecond ? 'Requests succeed again' : 'No more waits or errors are seen';
   if (titles === '') return `The fault on ${listNodes(cause.nodes)} has ended`;
   const isStarting = instancesAmong(cluster, cause.subjects).some(({ verdict }) => verdict === 'starting');
   return (hasUnitsDown || isStarting) && cause.subjects.every(({ kind }) => kind === 'instance')

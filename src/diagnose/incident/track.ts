@@ -13,8 +13,16 @@ import { detectorOf } from '../detectors/list.ts';
 import { isBooting } from '../health/power.ts';
 import { isDefinite, strengthOf, strongestCause } from '../link/strength.ts';
 import { headlineFor, isFault, isPeripheral } from '../rank.ts';
-import { haveFailuresStopped } from '../signals/requests.ts';
-import { isRepaired, isSameKind, isWithinReach, leftoversOf, mayFade, sharesSubject } from './leftovers.ts';
+import { failingRequests, haveFailuresStopped } from '../signals/requests.ts';
+import {
+  failsChecks,
+  isRepaired,
+  isSameKind,
+  isWithinReach,
+  leftoversOf,
+  mayFade,
+  sharesSubject,
+} from './leftovers.ts';
 import { isPartOfStart, isStillHarmful, withRecovery } from './recovery.ts';
 
 /** A shorter fault is taken for a restart. Nobody has repaired anything, so what follows it is diagnosed at once, ms. */
@@ -53,6 +61,23 @@ const withCauseKept = (
   if (!mayBeItsEffect || (isDefinite(first) && !isKnownEffect) || strengthOf(first) > strengthOf(cause))
     return findings;
   return [...new Set([headlineFor(cause, findings), ...findings])];
+};
+
+/** Keeps a symptom in the headline against another description of the same failure that names no fault either. */
+export const withSymptomKept = (
+  shown: Finding | undefined,
+  findings: readonly Finding[],
+): readonly Finding[] => {
+  const [first] = findings;
+  if (!shown || !first || !isFault(first) || isDefinite(first) || first.role !== 'symptom') return findings;
+  const symptom = findings.find((one) => isSameKind(one, shown) && sharesSubject(one, shown));
+  const isAsGood =
+    symptom !== undefined &&
+    detectorOf(symptom).measuresUsers &&
+    first.priority === 'service-down' &&
+    symptom.causedBy.length > 0 &&
+    symptom.causedBy.every((cause) => first.causedBy.includes(cause));
+  return isAsGood ? [...new Set([symptom, ...findings])] : findings;
 };
 
 const servicesAffectedBy = (cause: Finding, findings: readonly Finding[], cluster: ClusterHealth) => [
@@ -119,6 +144,17 @@ const readyMsOf = (incident: Incident, cluster: ClusterHealth): number => {
     : readyMs;
 };
 
+/** Access logs are read about twice in this time, ms. */
+const QUIET_MS = 10_000;
+
+/** Whether only requests have failed, and none lately. It takes many more successes to prove that they have stopped. */
+const mayHaveJustEnded = (leftovers: readonly Finding[], cluster: ClusterHealth): boolean =>
+  failingRequests(cluster).length > 0 &&
+  !leftovers.some((one) => failsChecks(one, cluster)) &&
+  failingRequests(cluster).every(({ failures }) =>
+    failures.every(({ lastMs }) => cluster.atMs - lastMs >= QUIET_MS),
+  );
+
 /** The phase of a repaired incident; undefined if it no longer has a say in the headline. */
 const phaseAfterRepair = (
   { phase, cause, beganMs, repairedMs = 0, readyMs = 0 }: Incident,
@@ -134,9 +170,15 @@ const phaseAfterRepair = (
     elapsedMs >= RECOVERY_MS.most &&
     leftovers.some(({ role }) => role === 'cause') &&
     !haveFailuresStopped(cluster);
-  if (stillHangs || (isOverdue && isStillHarmful(leftovers, cluster)))
+  const isFading = phase === 'recovering' && mayHaveJustEnded(leftovers, cluster);
+  if (stillHangs || (isOverdue && !isFading && isStillHarmful(leftovers, cluster)))
     return leftovers[0] === findings[0] && elapsedMs < UNRESOLVED_MS ? 'unresolved' : undefined;
-  if (elapsedMs >= MEMORY_MS) return undefined;
+  // The failures of a rare path are remembered for longer, although it is seen to work.
+  const areOnlyOldFailures =
+    haveFailuresStopped(cluster) &&
+    leftovers.length > 0 &&
+    leftovers.every((one) => detectorOf(one).measuresUsers);
+  if (elapsedMs >= MEMORY_MS && !areOnlyOldFailures) return undefined;
   const hasEffects = leftovers.some(({ priority }) => priority !== 'starting');
   const isComingUp = phase === 'recovering' && !isOverdue && findings.some(isPartOfStart);
   const mayStallAgain =

@@ -3,12 +3,16 @@
  * whether a logged error names an instance. Pure.
  */
 
+import { statesReason } from '../../logs/error-line.ts';
 import { messageOf } from '../../logs/message.ts';
 import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
 import type { Finding } from '../../model/finding.ts';
 import { nodeAtAddress } from '../../model/lookup.ts';
 import { isSystemOrJob, portsOf, serviceByName } from '../../model/topology/graph.ts';
+import { dependencyPaths } from '../signals/dependencies.ts';
 import type { NodeError } from '../signals/log-errors.ts';
+import { explainingErrors, isAboutConnection } from '../signals/log-errors.ts';
+import { waitStates } from '../signals/waits.ts';
 
 /** A service that has worked for this long despite a fault does not fail because of that fault, ms. */
 const UNRELATED_MS = 300_000;
@@ -66,3 +70,27 @@ export const namesInstance = (
     definition !== undefined && !isSystemOrJob(definition) && portsOf(definition).length === 0;
   return hasUnknownPorts && nodes.length > 0 && ports.length > 0 && portOwners.length === 0;
 };
+
+/** When the instance became slow, or else when it got its present verdict. */
+export const effectOnsetMs = (instance: InstanceState, cluster: ClusterHealth): number =>
+  waitStates(cluster).get(instance)?.delay.sinceMs ?? instance.sinceMs;
+
+/** The errors that explain a failure of the instance, from its own log, its peers' and then its dependencies'. */
+export const relatedErrors = (instance: InstanceState, cluster: ClusterHealth): readonly NodeError[] => {
+  const paths = dependencyPaths(cluster, instance.service);
+  const errors = explainingErrors(cluster, effectOnsetMs(instance, cluster));
+  return [
+    ...errors.filter((error) => error.instance === instance),
+    ...errors.filter((error) => error.name === instance.service && instance.verdict === 'ok'),
+    ...[...paths].flatMap(([service, { isLocal }]) =>
+      errors.filter(({ name, node }) => name === service && (!isLocal || node === instance.node)),
+    ),
+  ];
+};
+
+/** Whether the instance's requests fail at once, for a reason that a dependency has logged. No wait explains that. */
+export const isRejectedByDependency = (instance: InstanceState, cluster: ClusterHealth): boolean =>
+  waitStates(cluster).get(instance)?.delay.source === 'errors' &&
+  relatedErrors(instance, cluster).some(
+    (error) => error.name !== instance.service && statesReason(error.text) && !isAboutConnection(error),
+  );

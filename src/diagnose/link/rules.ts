@@ -30,13 +30,20 @@ import { runsOnFaultyDisk } from '../health/host-faults.ts';
 import { instanceOfUnit } from '../signals/delays.ts';
 import type { DependencyPath } from '../signals/dependencies.ts';
 import { dependencyPaths } from '../signals/dependencies.ts';
-import type { NodeError } from '../signals/log-errors.ts';
-import { explainingErrors, isAboutConnection } from '../signals/log-errors.ts';
+import { isAboutConnection } from '../signals/log-errors.ts';
 import { hopsByAwaitedInstance, hopsText, waitStates } from '../signals/waits.ts';
 import { createGraph, type Lead, type Rule } from './graph.ts';
 import { culpritsOf, hasTooFewPeers, mostCommonCause, needsCause } from './members.ts';
 import { onsetOf } from './onset.ts';
-import { isTooEarly, isTooLate, mentionsIn, namesInstance } from './relations.ts';
+import {
+  effectOnsetMs,
+  isRejectedByDependency,
+  isTooEarly,
+  isTooLate,
+  mentionsIn,
+  namesInstance,
+  relatedErrors,
+} from './relations.ts';
 import { isDetection, isInstance, isService, isStepVertex, type StepVertex, type Vertex } from './vertex.ts';
 
 type Leads = readonly Lead<Vertex>[];
@@ -85,10 +92,6 @@ const detectionAt = (instance: InstanceState, { fallbackCauses, cluster }: Conte
 
 const isDefinite = (detection: Detected | undefined): boolean =>
   detection !== undefined && !detection.isUnexplained && !detection.mayBeEffect;
-
-/** When the instance became slow, or else when it got its present verdict. */
-const effectOnsetMs = (instance: InstanceState, cluster: ClusterHealth): number =>
-  waitStates(cluster).get(instance)?.delay.sinceMs ?? instance.sinceMs;
 
 /** Whether a cause of the vertex began at a fitting time. A limit is measured now, so it is never too old. */
 const hasPlausibleOnset = (vertex: Vertex, effectMs: number, { cluster, rootsOf }: Context): boolean =>
@@ -187,10 +190,11 @@ const slowNetworkPath: LeadFinder<InstanceState> = (instance, context) => {
 };
 
 /** The instances for which this one's connections are seen to wait. */
-const observedWaits: LeadFinder<InstanceState> = (instance, { cluster }) =>
-  (waitStates(cluster).get(instance)?.hops ?? []).flatMap((hop) =>
-    hop.to ? { to: hop.to, evidence: hopsText([hop], cluster) } : [],
-  );
+const observedWaits: LeadFinder<InstanceState> = (instance, { cluster }) => {
+  const { hops = [] } = waitStates(cluster).get(instance) ?? {};
+  if (hops.length === 0 || isRejectedByDependency(instance, cluster)) return [];
+  return hops.flatMap((hop) => (hop.to ? { to: hop.to, evidence: hopsText([hop], cluster) } : []));
+};
 
 /** The suspect instances that an instance may call, the nearest first. */
 const suspectDependencies = ({ service, node }: InstanceState, { cluster, suspectsByService }: Context) =>
@@ -215,27 +219,16 @@ const mayBeHurtByDependency = (instance: InstanceState, cluster: ClusterHealth):
     ? waitStates(cluster).has(instance)
     : mayHaveUnreachablePartner(instance) || failingFronts(instance).length > 0;
 
-/** The errors that explain a failure of the instance, from its own log, its peers' and then its dependencies'. */
-const relatedErrors = (instance: InstanceState, { cluster }: Context): readonly NodeError[] => {
-  const paths = dependencyPaths(cluster, instance.service);
-  const errors = explainingErrors(cluster, effectOnsetMs(instance, cluster));
-  return [
-    ...errors.filter((error) => error.instance === instance),
-    ...errors.filter((error) => error.name === instance.service && instance.verdict === 'ok'),
-    ...[...paths].flatMap(([service, { isLocal }]) =>
-      errors.filter(({ name, node }) => name === service && (!isLocal || node === instance.node)),
-    ),
-  ];
-};
-
 /** A dependency that runs, but holds up its callers: it waits, has reached a limit, or has a fault inside. */
 const slowDependency: LeadFinder<InstanceState> = (instance, context) => {
   const { cluster } = context;
   if (!mayBeHurtByDependency(instance, cluster)) return [];
+  const isRejected = isRejectedByDependency(instance, cluster);
   const delaysInstance = (dependency: InstanceState): boolean => {
-    const { delaysCallers, onlyDelays } = detectionAt(dependency, context)?.detector ?? {};
-    if (dependency.reason?.kind === 'internal-fault' || waitStates(cluster).get(dependency)?.hops.length)
-      return true;
+    const { delaysCallers, onlyDelays, isTransient } = detectionAt(dependency, context)?.detector ?? {};
+    if (dependency.reason?.kind === 'internal-fault') return true;
+    const isOnlyWait = waitStates(cluster).get(dependency)?.hops.length || (delaysCallers && isTransient);
+    if (isOnlyWait) return !isRejected;
     return (
       delaysCallers === true &&
       (!onlyDelays || isDelayed(instance, cluster) || isDelayed(dependency, cluster))
@@ -253,7 +246,7 @@ const slowDependency: LeadFinder<InstanceState> = (instance, context) => {
 const failingDependency: LeadFinder<InstanceState> = (instance, context) => {
   const { cluster } = context;
   if (instance.verdict !== 'ok' || !waitStates(cluster).get(instance)?.delay.isHarmful) return [];
-  const errors = relatedErrors(instance, context);
+  const errors = relatedErrors(instance, cluster);
   // The application's own reason counts for more than a fault that it may not even notice.
   const hasOtherReason = errors.length > 0 && !errors.some(isAboutConnection);
   const affectsCaller = (dependency: InstanceState, { isGuess }: DependencyPath): boolean => {
@@ -284,7 +277,7 @@ const failingDependency: LeadFinder<InstanceState> = (instance, context) => {
 const serviceInLog: LeadFinder<InstanceState> = (instance, context) => {
   const { cluster, suspectsByService } = context;
   const errors = mayBeHurtByDependency(instance, cluster)
-    ? relatedErrors(instance, context).filter(isAboutConnection)
+    ? relatedErrors(instance, cluster).filter(isAboutConnection)
     : [];
   for (const error of errors.slice(0, MAX_COMPARED)) {
     const to = [...suspectsByService.values()]
@@ -313,7 +306,7 @@ const lostPeer: LeadFinder<InstanceState> = (instance, context) => {
     .get(instance)
     ?.hops.find(({ wait }) => isLost(nodeAtAddress(cluster, wait.host, instance.node)));
   if (hop !== undefined) return [{ to, evidence: hopsText([hop], cluster) }];
-  const error = relatedErrors(instance, context).find(
+  const error = relatedErrors(instance, cluster).find(
     (one) => isAboutConnection(one) && mentionsIn(one, cluster).nodes.some(isLost),
   );
   return error ? [{ to, evidence: `${error.name} logs: ${messageOf(error.text)}` }] : [];
@@ -322,7 +315,7 @@ const lostPeer: LeadFinder<InstanceState> = (instance, context) => {
 /** An error in the log. An instance that has a detection of its own quotes its errors there. */
 const errorInLog: LeadFinder<InstanceState> = (instance, context) => {
   const { cluster, causes } = context;
-  const [error] = mayBeHurtByDependency(instance, cluster) ? relatedErrors(instance, context) : [];
+  const [error] = mayBeHurtByDependency(instance, cluster) ? relatedErrors(instance, cluster) : [];
   // A dependency that rejects a request does not make it slow.
   if (error?.instance === undefined || (error.instance !== instance && isDelayed(instance, cluster)))
     return [];

@@ -1,5 +1,6 @@
 /** Gathers the signs that an instance is slow or hangs, from its checks, its requests and its sockets. Pure. */
 
+import { isUnusual } from '../../analyse/baseline.ts';
 import { isMuchSlower } from '../../analyse/request-durations.ts';
 import type { CheckFacts, ClusterHealth, InstanceState } from '../../model/cluster.ts';
 import { groupsOf } from '../../model/collections.ts';
@@ -38,11 +39,11 @@ export type Delay = {
   readonly sinceMs: number;
 };
 
-/** A check has slowed down if `samples` answers in a row take `factor` times as long, and at least `leastMs`. */
-export const SLOWER_CHECK = { samples: 6, factor: 8, leastMs: 250 };
+/** A check has slowed down if `samples` answers in a row take unusually long, and at least `leastMs`. */
+export const SLOWER_CHECK = { samples: 6, leastMs: 250 };
 export const MIN_ABANDONED_CLIENTS = 3;
 /** Calls are unusual if they keep waiting `eachMs` during `lastingMs`, or as soon as one has waited `onceMs`. */
-const UNUSUAL_CALLS = { eachMs: 1000, lastingMs: 10_000, onceMs: 4000 };
+const UNUSUAL_CALLS = { eachMs: 1000, lastingMs: 10_000, onceMs: 3000 };
 const MIN_COMPARED_REQUESTS = 20;
 
 /** The entries of a fact about units, each with its instance. Nodes that cannot be read are left out. */
@@ -194,7 +195,7 @@ const slowerCheck = (check: CheckFacts, cluster: ClusterHealth): Delay | [] => {
     history.slice(0, firstSlowIndex).filter(({ ok }) => ok),
     cluster,
   );
-  if (baseline.ms === undefined || ms < SLOWER_CHECK.factor * baseline.ms) return [];
+  if (baseline.ms === undefined || !isUnusual(ms, baseline.ms)) return [];
   const text = `its check takes ${formatLatency(ms)}, compared with ${formatLatency(baseline.ms)} ${baseline.label}`;
   return {
     instance,

@@ -39,6 +39,7 @@ import type { Service } from '../../model/topology-schema.ts';
 import { elapsedOnNode, isUp, unitIn } from '../../model/unit-state.ts';
 import { backendsOf } from '../health/backends.ts';
 import { knownFailure } from '../steps/obstacles.ts';
+import { delaysOf, withInstances } from './delays.ts';
 import { failingRequests, instanceTraffic } from './requests.ts';
 
 export const LOG_ERRORS = 'log-errors';
@@ -151,7 +152,10 @@ export const readRunningLog: LogReader = (subject, cluster) => {
     instance.unit?.unit ?? '',
     unhealthySince(instance),
   );
-  return { log: bestErrorMessage(records) };
+  return {
+    log:
+      bestErrorMessage(records) ?? errorsAtOnset(cluster).find((error) => error.instance === instance)?.text,
+  };
 };
 
 /** Reads the error with which the subject's unit exited or hangs, and its meaning if the error is a known one. */
@@ -203,11 +207,53 @@ export const explainingErrors = (cluster: ClusterHealth, effectMs?: number): rea
   return errorsWithReason(cluster).filter(hasMatchingOnset);
 };
 
-const errorsWithReason = oncePerCluster((cluster) =>
-  logErrorsOf(cluster).filter(
+/** A failure is measured up to `beforeMs` after the error that announces it, or `afterMs` before that. */
+const AT_ONSET = { beforeMs: 20_000, afterMs: 5000 };
+/** The first record that is read of an error shows that it is new only after the log was watched for this long, ms. */
+const WATCHED_MS = 30_000;
+
+/** When the unit's present run began, by our clock. */
+const runStartMs = ({ node, unit }: InstanceState, { facts, atMs }: ClusterHealth): number => {
+  const snapshot = facts.units.get(node);
+  return atMs - ((snapshot && elapsedOnNode(snapshot, unit?.inactiveExitMs, atMs)) ?? Infinity);
+};
+
+/**
+ * The errors that were logged for the first time just as the failures began, the oldest first. One record is enough, as
+ * after a rejected reload, so it must state a reason that is neither a peer's silence nor a client's input.
+ */
+const errorsAtOnset = oncePerCluster((cluster): readonly NodeError[] => {
+  const delays = delaysOf(cluster);
+  if (!delays.some(({ isHarmful }) => isHarmful)) return [];
+  const onsets = [...new Set(delays.map(({ sinceMs }) => sinceMs))];
+  return withInstances(cluster, cluster.facts.logErrors, ({ patterns }) => patterns)
+    .filter(({ firstMs }) => firstMs - cluster.facts.startedAtMs >= WATCHED_MS)
+    .filter(({ firstMs }) =>
+      onsets.some((ms) => firstMs >= ms - AT_ONSET.beforeMs && firstMs <= ms + AT_ONSET.afterMs),
+    )
+    .filter(({ instance, lastMs }) => lastMs >= runStartMs(instance, cluster))
+    .filter((error) => statesReason(error.text) && !blamesPeer(error) && !isAboutRequest(error.text))
+    .toSorted((one, other) => one.firstMs - other.firstMs)
+    .map(({ instance, unit, text, firstMs }) => ({
+      instance,
+      unit,
+      text,
+      name: instance.service,
+      node: instance.node,
+      priority: ERROR,
+      sinceMs: firstMs,
+      perMinute: 0,
+      isNew: true,
+    }))
+    .filter((error) => explainsFailure(error) && !maintenanceFor(cluster, errorSubject(error), LOG_ERRORS));
+});
+
+const errorsWithReason = oncePerCluster((cluster) => [
+  ...logErrorsOf(cluster).filter(
     (error) => error.isNew && error.instance && explainsFailure(error) && !isFromEarlierRun(cluster, error),
   ),
-);
+  ...errorsAtOnset(cluster),
+]);
 
 /** The message in the instances' logs that explains their failing checks. `sampledError` is their best new error. */
 export const explanationOf = (

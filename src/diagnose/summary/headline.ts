@@ -4,10 +4,11 @@
  */
 
 import { lagText } from '../../facts/console-lag.ts';
-import type { CauseLabel, CauseParts, ClusterHealth, Headline } from '../../model/cluster.ts';
+import type { CauseLabel, CauseParts, Cluster, ClusterHealth, Headline } from '../../model/cluster.ts';
 import { pick } from '../../model/collections.ts';
 import type { Finding, Recurrence } from '../../model/finding.ts';
-import { causesOf, suspectsOf } from '../../model/finding.ts';
+import { alarmBehindAnomaly, causesOf, suspectsOf } from '../../model/finding.ts';
+import type { Incident } from '../../model/incident.ts';
 import { formatAge, formatLatency } from '../../model/text/durations.ts';
 import { nodesPhrase } from '../../model/text/name-lists.ts';
 import { plural, sentenceList } from '../../model/text/phrases.ts';
@@ -182,10 +183,14 @@ export const headlineTexts = (
     return { ...commonTexts, sentence: faultSentence(top, cluster), ...causeTexts(top, causes, cluster) };
   // The line below a warning or an anomaly shows the next problem of another kind.
   const nextFinding = findings.find(
-    ({ role, kind, verdict }) => kind !== top.kind && role !== 'cause' && verdict !== 'unknown',
+    ({ role, kind, verdict }) =>
+      (kind !== top.kind || role !== top.role) && role !== 'cause' && verdict !== 'unknown',
   );
-  if (top.role === 'anomaly')
-    return { ...commonTexts, sentence: top.summary, cause: top.detail ?? nextFinding?.summary };
+  if (top.role === 'anomaly') {
+    const alarm = alarmBehindAnomaly(findings);
+    const cause = [top.detail, alarm && `also: ${alarm.summary}`].filter(Boolean).join(' · ');
+    return { ...commonTexts, sentence: top.summary, cause: cause || nextFinding?.summary };
+  }
   return {
     ...commonTexts,
     sentence: top.summary,
@@ -202,4 +207,14 @@ export const sentenceWithCauseNote = (
 ): string => {
   if (hasLikelyChange) return `${sentence} Likely cause: the change below.`;
   return isUnexplained ? `${sentence} No cause found.` : sentence;
+};
+
+/** The sentence about a fault, which says first if that fault has outlasted a repair. */
+export const withRepairNote = (sentence: string, incident: Incident | undefined): string =>
+  incident?.phase === 'unresolved' ? `The repair has not helped so far. ${sentence}` : sentence;
+
+/** The sentence that accounts for the verdict, for an event or a notification. An anomaly accounts for no alarm. */
+export const verdictSentence = ({ findings, headline }: Pick<Cluster, 'findings' | 'headline'>): string => {
+  const alarm = headline.sentence === findings[0]?.summary ? alarmBehindAnomaly(findings) : undefined;
+  return alarm?.summary ?? headline.sentence;
 };

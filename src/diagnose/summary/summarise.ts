@@ -12,7 +12,7 @@ import { reuseIfEqual } from '../../model/structural-sharing.ts';
 import { worst } from '../health/rollup.ts';
 import { isFault } from '../rank.ts';
 import { nextSeries } from './episodes.ts';
-import { headlineTexts } from './headline.ts';
+import { headlineTexts, withRepairNote } from './headline.ts';
 
 /** The worst verdict among the causes and symptoms. A blocked service does not count, because its cause does. */
 const verdictOf = (findings: readonly Finding[]): Verdict =>
@@ -21,9 +21,9 @@ const verdictOf = (findings: readonly Finding[]): Verdict =>
     ...findings.flatMap(({ role, verdict }) => (role === 'warning' || verdict === 'blocked' ? [] : verdict)),
   ]);
 
-/** The verdict that the header and the commands report. A warning counts only if it ranks first. */
+/** The verdict that the header and the commands report. A warning counts only if it ranks first, anomalies aside. */
 const headerVerdictOf = (findings: readonly Finding[]): Verdict => {
-  const [first] = findings;
+  const first = findings.find(({ role }) => role !== 'anomaly');
   return worst([verdictOf(findings), first?.role === 'warning' ? first.verdict : 'ok']);
 };
 
@@ -82,7 +82,7 @@ export const summarise = (
     verdict: headerVerdictOf(findings),
     verdictWithoutMaintenance: verdictWithoutMaintenance(findings, cluster),
     ...texts,
-    sentence: `${incident?.phase === 'unresolved' ? 'The repair has not helped so far. ' : ''}${texts.sentence}`,
+    sentence: withRepairNote(texts.sentence, incident),
   };
   return {
     findings,

@@ -13,11 +13,11 @@ import type {
   ServiceState,
 } from '../../model/cluster.ts';
 import type { Finding } from '../../model/finding.ts';
-import { causesOf } from '../../model/finding.ts';
+import { causesOf, hasOnlyAnomaly } from '../../model/finding.ts';
 import { isNodeUnreachable, membersOf } from '../../model/lookup.ts';
 import { formatAge, formatClock } from '../../model/text/durations.ts';
 import { plural } from '../../model/text/phrases.ts';
-import { serviceTitle } from '../../model/topology/graph.ts';
+import { serviceByName, serviceTitle } from '../../model/topology/graph.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import { tightestQuorum } from '../health/rollup.ts';
 import { verdictIgnoringSplit } from '../health/split.ts';
@@ -91,13 +91,15 @@ const clusterCapacityText = (cluster: ClusterHealth): string => {
     verdict === 'unknown' && !isNodeUnreachable(cluster, node);
   if ([...cluster.instances.values()].some(isNotYetKnown))
     return 'The state of the other nodes is not known yet.';
+  // Of equally weak services, the highest is the nearest to the users.
+  const levelOf = (name: ServiceName): number => serviceByName(cluster.topology, name)?.level ?? 0;
   const [weakest, ...otherServices] = services
     .map(({ name }) => ({
       name,
       share: healthyCount(membersOf(cluster, name)) / membersOf(cluster, name).length,
     }))
     .filter(({ share }) => share < 1)
-    .toSorted((a, b) => a.share - b.share);
+    .toSorted((a, b) => a.share - b.share || levelOf(b.name) - levelOf(a.name));
   if (weakest === undefined) return NOT_KNOWN;
   const moreText =
     otherServices.length === 0
@@ -146,7 +148,11 @@ export const usersImpact = (
   const measuredImpact = [requestsText(top, cluster), entryPointsText(cluster)].filter(Boolean).join(' ');
   if (measuredImpact !== '' || top === undefined) return { users: measuredImpact || undefined };
   if (top.role === 'anomaly')
-    return { users: top.impact ?? `Nothing else shows a fault. ${trafficText(cluster) ?? NOT_KNOWN}` };
+    return {
+      users:
+        top.impact ??
+        `${hasOnlyAnomaly(findings) ? 'Nothing else shows a fault. ' : ''}${trafficText(cluster) ?? NOT_KNOWN}`,
+    };
   if (top.role === 'warning' && top.verdict === 'degraded')
     return { users: top.impact ?? trafficText(cluster) ?? NOT_KNOWN };
   if (top.overridesMatrix || !isFault(top)) return { users: top.impact };

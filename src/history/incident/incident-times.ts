@@ -19,7 +19,7 @@ const FOLLOW_UP_MS = 10_000;
 const CHRONIC_MS = 3_600_000;
 
 /** If the subject is the cluster, `reason` is the sentence of its headline. */
-export type VerdictChange = Pick<ClusterEvent, 'subject' | 'to' | 'atMs' | 'reason'>;
+export type VerdictChange = Pick<ClusterEvent, 'subject' | 'to' | 'atMs' | 'reason' | 'incidentBeganMs'>;
 
 /** `toMs` is absent while the incident lasts. */
 export type IncidentTimes = { readonly fromMs: number; readonly toMs?: number };
@@ -53,9 +53,11 @@ const beginsNewIncident = (
   previous: VerdictChange | undefined,
   firstHeadline: string | undefined,
 ): boolean => {
-  const { to, atMs, reason } = change;
+  const { to, atMs, reason, incidentBeganMs } = change;
+  // The console has followed one incident, as from a recovery to a repair that has not helped.
+  const isFollowed = incidentBeganMs !== undefined && incidentBeganMs === previous?.incidentBeganMs;
   const hadRecovered = incident.toMs !== undefined || previous?.reason === firstHeadline;
-  const isDifferentProblem = hadRecovered && !incident.headlines.has(reason);
+  const isDifferentProblem = hadRecovered && !isFollowed && !incident.headlines.has(reason);
   const hasPaused = atMs - endBefore(incident, change) >= (isDifferentProblem ? FOLLOW_UP_MS : RELAPSE_MS);
   const followsChronicFault =
     to === 'down' && previous?.to !== 'down' && atMs - (previous?.atMs ?? atMs) >= CHRONIC_MS;

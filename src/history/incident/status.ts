@@ -4,6 +4,7 @@
  */
 
 import { hasNoUserImpact } from '../../diagnose/impact/evidence.ts';
+import { verdictSentence } from '../../diagnose/summary/headline.ts';
 import type { Cluster, Verdict } from '../../model/cluster.ts';
 import type { FindingId } from '../../model/finding.ts';
 import { sortByScores } from '../../model/sort-by-scores.ts';
@@ -32,7 +33,7 @@ export const statusOf = (cluster: Cluster): ClusterStatus => {
   const [mainFinding] = faultFindings(cluster);
   return {
     verdict,
-    sentence: headline.sentence,
+    sentence: verdictSentence(cluster),
     users: headline.users,
     findingId: mainFinding?.id,
     isOriginalFault: mainFinding !== undefined && !isAftermath(mainFinding),

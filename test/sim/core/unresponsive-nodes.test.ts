@@ -36,6 +36,7 @@ type Responder = (target: CheckTarget, atMs: number) => ProbeResult | undefined;
 
 const INTERVAL_MS = 2000;
 const STEP_MS = 100;
+const FIRST_FAILURES = 'The checks of several services have begun to fail.';
 
 /** Runs each check at its own time within the interval. A timeout is known 1.5 s after its poll. */
 const pollFor = (
@@ -89,6 +90,7 @@ describe('a network failure', () => {
     const { headlines, states } = pollFor(healthyCluster(), 12_000, unreachable);
     expect(headlines).toEqual([
       healthySentence(9, 3),
+      FIRST_FAILURES,
       expect.stringMatching(/^No answer from .*\. Trying again\.$/u),
       expect.stringMatching(/^No answer from .*\. Trying again\.$/u),
       'All 3 nodes are unreachable.',
@@ -183,6 +185,7 @@ describe('a host that boots', () => {
     const { headlines, world } = pollFor(withSshRefused(['node02']), 20_000, refuses('node02'));
     expect(headlines).toEqual([
       'The services answer, but ssh does not on node02.',
+      FIRST_FAILURES,
       'node02 may be booting: no data from systemd yet.',
     ]);
     expect(evaluateWorld(world).instances.get('iam@node02')?.reason).toEqual({
@@ -208,6 +211,7 @@ describe('a host that boots', () => {
     const { headlines } = pollFor(withSshRefused(all), 20_000, refuses(...all));
     expect(headlines).toEqual([
       healthySentence(9, 3),
+      FIRST_FAILURES,
       expect.stringMatching(/^node0\d may be booting/u),
       'All 3 nodes may be booting: no data from systemd yet.',
     ]);

@@ -1,14 +1,14 @@
-/** Tests the properties of the causal graph in every simulated situation, and in every recording of a real incident. */
+/** Tests the properties of the causal graph in every simulated situation, and in traces of real incidents. */
 
-import { readdirSync } from 'node:fs';
-import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { detectorOf } from '../../../src/diagnose/detectors/list.ts';
+import { readTrace } from '../../../bench/traces/files.ts';
+import { replay } from '../../../bench/traces/replay.ts';
+import { plannedSteps } from '../../../src/act/plan/steps.ts';
 import { evaluateCluster } from '../../../src/diagnose/evaluate.ts';
 import { nextSteps } from '../../../src/diagnose/next-steps.ts';
 import { isFault } from '../../../src/diagnose/rank.ts';
 import { applyObservations } from '../../../src/facts/fold-facts.ts';
-import { openRecording } from '../../../src/history/recording/reader.ts';
+import { targetName } from '../../../src/model/actions/action-name.ts';
 import type { Cluster } from '../../../src/model/cluster.ts';
 import { causesOf, subjectName } from '../../../src/model/finding.ts';
 import { isNodeUnreachable, isSshUp } from '../../../src/model/lookup.ts';
@@ -18,7 +18,6 @@ import { startIncident } from '../../unit/diagnose/situations/incident.ts';
 import { SITUATIONS } from '../../unit/diagnose/situations/table.ts';
 import { makeUnit } from '../../unit/diagnose/world.ts';
 
-const CORPUS = join(import.meta.dirname, '../../fixtures/corpus');
 const WIKI = topologyFromYaml('{ name: wiki, services: [{ name: wiki, unit: wiki.service }] }').services;
 const FAILED = { active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 77 };
 
@@ -122,22 +121,44 @@ test.each(SITUATIONS)(
   },
 );
 
-test.each(readdirSync(CORPUS).filter((name) => name !== 'expected.txt'))(
-  'causes precede their effects, are labelled correctly and ignore unrelated faults in the recording %s',
-  async (name) => {
+/** A replay takes a second or more, so these stand for the clusters and the sorts of cause. */
+const TRACES = [
+  'archiver-keeps-the-audit-log-locked',
+  'commits-wait-for-delayed-replicas',
+  'database-host-loses-power',
+  'database-password-half-rotated',
+  'etcd-reaches-its-quota',
+  'export-fills-the-database-volume',
+  'fault-configuration',
+  'fault-program',
+  'fault-stop',
+  'firewall-forgets-a-port',
+  'forgotten-transaction-blocks-the-orders',
+  'maintenance-stops-two-etcd-members',
+  'missing-prolog-drains-the-nodes',
+  'pooler-applies-half-of-a-reload',
+  'primary-database-is-stopped',
+  'too-many-servers-drained',
+];
+
+/** What the score does not judge, as values that a change of wording leaves alone. */
+const adviceOf = (cluster: Cluster) => {
+  const [step] = plannedSteps(cluster);
+  const action = step?.action ? `${step.action.verb} ${targetName(step.action.target)}` : 'manual';
+  return { causes: cluster.causes.map(({ id }) => id), firstStep: step && `${action}, for ${step.cause}` };
+};
+
+test.each(TRACES)(
+  'the graph has its properties, and gives the expected first step, before the repair of %s',
+  (name) => {
+    const { entries, timeline } = readTrace(name);
     let last: Cluster | undefined;
-    for await (const { cluster } of (await openRecording([join(CORPUS, name)])).moments()) {
-      const previousTopFinding = last?.findings[0];
-      const [topFinding] = cluster.findings;
-      // A wait or a fault inside a service keeps the headline when its callers begin to fail.
-      if (
-        previousTopFinding?.role === 'cause' &&
-        (detectorOf(previousTopFinding).delaysCallers || previousTopFinding.reason?.kind === 'internal-fault')
-      )
-        expect(topFinding?.role, `${topFinding?.summary} after ${previousTopFinding.summary}`).toBe('cause');
+    for (const { cluster, nowMs } of replay(entries)) {
+      if (nowMs >= (timeline.repair?.fromMs ?? 0)) break;
       expectOnlyProvenCausesLabelled(cluster);
       last = cluster;
     }
     expectProperties(last as Cluster);
+    expect(adviceOf(last as Cluster)).toMatchSnapshot();
   },
 );

@@ -7,11 +7,13 @@ import { describe, expect, it } from 'vitest';
 import { statusText } from '../../../src/commands/status/text.ts';
 import { blamesChange, headlineClues, noKnownStepText } from '../../../src/diagnose/clues/clues.ts';
 import { evidenceChainThrough } from '../../../src/diagnose/clues/evidence.ts';
+import { evaluateCluster } from '../../../src/diagnose/evaluate.ts';
 import { evidenceName } from '../../../src/diagnose/reasons/cause-text.ts';
 import { suspectUnitsOn } from '../../../src/diagnose/signals/waits.ts';
 import { sentenceWithCauseNote } from '../../../src/diagnose/summary/headline.ts';
 import type { InstanceState } from '../../../src/model/cluster.ts';
 import type { Finding } from '../../../src/model/finding.ts';
+import type { ErrorPattern } from '../../../src/model/log.ts';
 import { assessmentOf } from '../../../src/model/lookup.ts';
 import type { Observation } from '../../../src/model/observation.ts';
 import type { NodeWaits, PeerWait } from '../../../src/model/traffic.ts';
@@ -168,9 +170,10 @@ describe('without any log or failing check', () => {
 
   it.each([
     ['keep waiting', {}, ['anomaly']],
-    ['wait while others are answered', { hasProgress: true }, []],
+    ['wait while others are answered', { hasProgress: true, waitMs: 2900 }, []],
     ['are those of one idle worker', { connections: 1 }, []],
-    ['have only just begun to wait', { lastMs: START_MS }, []],
+    ['have only just begun to wait', { lastMs: START_MS, waitMs: 2900 }, []],
+    ['have waited for three seconds', { lastMs: START_MS }, ['anomaly']],
   ])(
     'stalled outgoing calls are an anomaly, but ordinary waits are not: calls that %s',
     (_, overrides, roles) => {
@@ -343,4 +346,41 @@ it('blames slow requests on an application that waits for an outside host, not o
   });
   expect(causeIds(requests, atProxy, atApp)).toEqual(['stalled:app@node02']);
   expect(evaluateSiteWith([requests, atProxy]).headline.isUnexplained).toBe(true);
+});
+
+describe('a single error in the log of a dependency', () => {
+  const text = 'table orders is missing';
+  const waitsForPooler = socketsOn('node02', { waits: [waitingOn('app', '127.0.0.1', 6432)] });
+  const causeWith = (pattern: Partial<ErrorPattern>, watchedMs = 600_000) => {
+    const patterns = [
+      { unit: 'database.service', text, count: 1, firstMs: START_MS, lastMs: START_MS, ...pattern },
+    ];
+    const logged: Observation = { kind: 'logErrors', node: 'node02', response: { errors: [], patterns } };
+    const world = siteWorldWith([failedRequests, waitsForPooler, logged]);
+    const { topology, inventory, facts, options, atMs } = evaluateWorld(world);
+    return evaluateCluster({
+      topology,
+      inventory,
+      options,
+      nowMs: atMs,
+      facts: { ...facts, startedAtMs: START_MS - watchedMs },
+    }).causes[0];
+  };
+
+  it('outranks a waiting connection if it was logged as the requests began to fail', () => {
+    expect(causeWith({})).toMatchObject({ kind: 'logged-error', services: ['database'], log: text });
+  });
+
+  it('is no cause if the log was not watched before, because the error may be usual', () => {
+    expect(causeWith({}, 0)?.kind).toBe('stalled');
+  });
+
+  it.each([
+    ['minutes of good service have followed it', { firstMs: START_MS - 180_000 }],
+    ['it came after the failures', { firstMs: START_MS + 10_000 }],
+    ['it only blames a peer', { text: 'connection refused' }],
+    ['a client has caused it', { text: 'password authentication failed for user "admin"' }],
+  ])('is no cause if %s', (_, pattern) => {
+    expect(causeWith(pattern)).toMatchObject({ kind: 'stalled', services: ['pooler'] });
+  });
 });

@@ -16,6 +16,7 @@ const clusterAt = (atMs: number, verdict: Verdict, cause?: string) =>
     causes:
       cause === undefined ? [] : [{ id: cause, verdict, causesOutage: verdict === 'down', subjects: [] }],
     warnings: [],
+    findings: [],
   }) as unknown as Cluster;
 
 /** Returns the alerts that these states raise, each as "TIME_MS VERDICT". */

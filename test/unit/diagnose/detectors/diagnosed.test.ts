@@ -87,7 +87,7 @@ test.each([
   [{ ...listeningSocket(), atMs: healthyWorld.nowMs }, GENERIC_TIMEOUT_ADVICE],
   [
     { tasks: { used: 5, limit: 5 } },
-    ['out of tasks, TasksMax=5', 'raise TasksMax=, or find what uses them: nginx on node02'],
+    ['it has reached TasksMax=5', 'on node02, raise TasksMax= of nginx.service, or find what uses the tasks'],
   ],
 ])(
   'blames a timeout on a firewall or a task limit only if current diagnostics show it: %j',

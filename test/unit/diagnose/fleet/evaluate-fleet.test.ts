@@ -7,7 +7,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { builtinTopology } from '../../../../src/config/topology/builtin.ts';
 import { evaluateFleet } from '../../../../src/diagnose/fleet/evaluate-fleet.ts';
-import { withFleet } from '../../../../src/diagnose/fleet/headline.ts';
+import { type FleetReport, withFleet, withIncident } from '../../../../src/diagnose/fleet/headline.ts';
 import { type Fleet, type FleetQueryResults, hostIn, type Sample } from '../../../../src/model/fleet.ts';
 import { fleetRows } from '../../../../src/state/tree/fleet-rows.ts';
 import { topologyFromYaml } from '../shop.ts';
@@ -356,5 +356,56 @@ describe('the headline of a cluster that is evaluated from Prometheus data', () 
       verdict: 'unknown',
       localProblem: 'Access is denied. Check the token.',
     });
+  });
+});
+
+describe('the incident of a fleet', () => {
+  const cluster = evaluateWorld(worldWithNodes(1));
+  const iamProbe = sample(0, { ...nodeLabels(1, 1), port: '8080' });
+  const iamFails = { failedProbeList: [iamProbe] };
+  const outage = { ...failedUnitResults([['flaredb', 1, 1]]), ...iamFails };
+
+  /** The successive headlines, if Prometheus gives each of these answers four times, 15 s apart. */
+  const headlinesOf = (...answers: readonly Partial<FleetQueryResults>[]): readonly string[] => {
+    let report: FleetReport = {};
+    const sentences = answers
+      .flatMap((answer) => [answer, answer, answer, answer])
+      .map((answer, index) => {
+        const nowMs = 1_000_000 + index * 15_000;
+        report = withIncident(report, { fleet: evaluate(answer) }, topology, nowMs);
+        return withFleet(cluster, report, nowMs).headline.sentence;
+      });
+    return sentences.filter((sentence, index) => sentence !== sentences[index - 1]).slice(1);
+  };
+
+  it('recovers after the repair, says if that has not helped, and closes', () => {
+    expect(headlinesOf({}, outage, iamFails, {})).toEqual([
+      'FlareDB failed on node1-1.',
+      'The fault has ended, and the cluster is recovering.',
+      'The repair has not helped so far. IAM does not answer on node1-1.',
+      'All 9 services on 30 nodes work.',
+    ]);
+  });
+
+  it('recovers after a lost node has returned', () => {
+    const lost = {
+      silentNodeList: [sample(0, nodeLabels(1, 1))],
+      silentProbeList: [iamProbe],
+      ...iamFails,
+    };
+    expect(headlinesOf({}, lost, iamFails).slice(0, 2)).toEqual([
+      'node1-1 does not answer.',
+      'The fault has ended, and the cluster is recovering.',
+    ]);
+  });
+
+  it('does not recover while the failures spread to more nodes', () => {
+    const spread = { failedProbeList: [iamProbe, sample(0, { ...nodeLabels(2, 1), port: '8080' })] };
+    expect(headlinesOf({}, outage, spread).join()).not.toMatch(/recovering|repair/u);
+  });
+
+  it('does not recover because the failed unit is no longer reported', () => {
+    const unreported = { ...iamFails, lostUnitList: [unitSample('flaredb', nodeLabels(1, 1))] };
+    expect(headlinesOf({}, outage, unreported).join()).not.toMatch(/recovering|repair/u);
   });
 });

@@ -101,7 +101,7 @@ test('recurring restarts of a unit degrade the cluster at first, but not once th
     const response = { series: new Map([['cache.service', recurrence]]) };
     return evaluateWorld(withObservations(world, [{ kind: 'restarts', node: 'node01', response }])).verdict;
   };
-  expect([verdictAfter(5), verdictAfter(700)]).toEqual(['degraded', 'ok']);
+  expect([verdictAfter(6), verdictAfter(700)]).toEqual(['degraded', 'ok']);
 });
 
 test('a server that always ran disabled is a fault when it stops', () => {

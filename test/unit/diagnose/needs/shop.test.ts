@@ -125,7 +125,7 @@ describe('the diagnosis of a shop with dependencies across nodes', () => {
       {
         "cause": "nginx, haproxy on node01 · refused · first seen 12 s ago",
         "sentence": "2 services are down on node01: refused.",
-        "users": "nginx works on 2 of 3 nodes; 1 other service also lost instances.",
+        "users": "HAProxy works on 2 of 3 nodes; 1 other service also lost instances.",
         "verdicts": {
           "etcd": "ok",
           "haproxy": "degraded",

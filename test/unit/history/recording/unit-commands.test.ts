@@ -1,4 +1,4 @@
-/** Tests that the command lines of units, which may hold secrets, stay out of a recording. */
+/** Tests that the command lines and ordinary log lines of units, which may hold secrets, stay out of a recording. */
 import { expect, it } from 'vitest';
 import { beginFile } from '../../../../src/history/recording/encode.ts';
 import type { Observation } from '../../../../src/model/observation.ts';
@@ -17,6 +17,21 @@ it('records the settings of a unit without its commands, at the start of a file 
   const state = { ...initialState({ ...world, mode, timeZone: 'UTC' }), facts: world.facts };
   const { lines, encoder } = beginFile(state);
   const text = lines + encoder.moment([settings('later.service')], state, state);
+  expect(text).toMatch(/first\.service.*later\.service/su);
+  expect(text).not.toContain('hunter2');
+});
+
+it('records that a log has stopped, but not its last line', () => {
+  const silence = (unit: string): Observation => ({
+    kind: 'logErrors',
+    node: 'node01',
+    response: { errors: [], silences: [{ unit, sinceMs: 0, text: 'join hunter2' }] },
+  });
+  const world = withObservations(worldWithNodes(), [silence('first.service')]);
+  const mode = { readOnly: false, source: 'live' } as const;
+  const state = { ...initialState({ ...world, mode, timeZone: 'UTC' }), facts: world.facts };
+  const { lines, encoder } = beginFile(state);
+  const text = lines + encoder.moment([silence('later.service')], state, state);
   expect(text).toMatch(/first\.service.*later\.service/su);
   expect(text).not.toContain('hunter2');
 });
