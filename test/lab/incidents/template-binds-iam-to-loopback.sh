@@ -1,0 +1,30 @@
+# Story: A template loses the address of the host, and iam is restarted with it everywhere.
+# Source: ordinary operations
+# Cluster: plasmacloud
+# Kind: incident
+# Opens: before
+# Shows: front door
+# Right: iam listens only on 127.0.0.1 on all hosts; correct the address and restart it.
+# Cause: iam
+# Evidence: loopback|127\.0\.0\.1
+# Lets the simulated services read their address from a file, if there is one.
+prepare() {
+  for node in node01 node02 node03; do
+    "$LAB" exec $node python3 - <<'Y'
+path = "/opt/lab/service.py"
+text = open(path).read()
+text = text.replace('    server = Server(("0.0.0.0", port), Health)\n', '''    conf = f"/etc/{name}/listen.conf"
+    host, port = open(conf).read().split() if os.path.exists(conf) else ("0.0.0.0", port)
+    server = Server((host, int(port)), Health)
+''')
+open(path, "w").write(text)
+Y
+  done
+}
+stage() {
+  for node in node01 node02 node03; do
+    echo '127.0.0.1 8080' | put $node /etc/iam/listen.conf
+    on $node 'systemctl restart --no-block iam'
+  done
+}
+repair() { for node in node01 node02 node03; do on $node 'rm /etc/iam/listen.conf; systemctl restart --no-block iam'; done; }
