@@ -45,6 +45,8 @@ it('shows versions, and finds what needs a restart, a reload or a reboot after a
   await session.press('r');
   // No instance has started with the new program yet, so the restart needs the name.
   await session.until(/Type php8\.2-fpm to continue.*after the name/su);
+  // A confirmation covers only the hazards that it has shown, so the files of both nodes must have been read.
+  await session.until(/newer than the running process on node01, node02/u);
   await pressAndConfirm(session, 'php8.2-fpm', 'php8.2-fpm on 2 nodes');
   await session.until(/No row matches.*2 of 2 done/su);
 });
