@@ -335,15 +335,6 @@ const serviceState = z.strictObject({
   missingDependency: service
     .optional()
     .describe('This direct or indirect dependency of the service is completely unavailable.'),
-  recovery: z
-    .strictObject({
-      dependency: service,
-      sinceMs: ms.optional().describe(`When the dependency became available again, ${EPOCH}.`),
-    })
-    .optional()
-    .describe(
-      'The dependency `dependency` was unavailable. `sinceMs` is when it recovered, and is absent until then. This service may need more time to recover.',
-    ),
   instances: z.array(instance).describe('The ids of the instances of the service.'),
   sinceMs: ms.describe(`When the verdict began, ${EPOCH}.`),
   quorum: quorum.optional().describe('The state of the quorum, if the service has one.'),

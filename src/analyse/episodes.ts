@@ -3,7 +3,7 @@
  * the current episode is compared with that of the past. All times are in ms on one clock.
  */
 
-import { isUnusual } from './baseline.ts';
+import { isUnusual, NEW_NORMAL_MS } from './baseline.ts';
 
 export type Span = { readonly fromMs: number; readonly toMs: number };
 
@@ -33,8 +33,6 @@ const FIRST_EPISODE = { bins: 3, forMs: 3000 };
 export const SILENCE = { pauses: 5, minMs: 10_000, maxMs: 180_000 };
 /** Only episodes older than this show that bursts are usual. More recent ones may belong to the current fault. */
 const OLD_EPISODE_MS = 900_000;
-/** An episode that has lasted this long is the normal state. */
-export const MAX_EPISODE_MS = 86_400_000;
 
 export const countOf = (bins: readonly Bin[]): number => bins.reduce((sum, { count }) => sum + count, 0);
 
@@ -134,7 +132,7 @@ export const unusualEpisode = (
   const isUsual = resemblesEarlierEpisodes({ fromMs, toMs, count }, earlierEnds, earlierCount);
   const countAtThisRate = eventsPerMs * observedMs({ fromMs: knownSinceMs, toMs: fromMs }, unread);
   const isNew = isUnusual(countAtThisRate, earlierCount + 1);
-  if (isUsual || nowMs - fromMs >= MAX_EPISODE_MS || (!isNew && earlierCount > 0)) return undefined;
+  if (isUsual || nowMs - fromMs >= NEW_NORMAL_MS.error || (!isNew && earlierCount > 0)) return undefined;
   return { fromMs, toMs, count, perMinute: eventsPerMs * 60_000, silenceMs, isNew };
 };
 

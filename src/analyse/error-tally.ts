@@ -4,7 +4,7 @@
  * its numbers and ids. No I/O.
  */
 
-import { ACCESS_STATUS, levelOf, reportsFailure } from '../logs/error-line.ts';
+import { ACCESS_STATUS, isError, levelOf, reportsFailure } from '../logs/error-line.ts';
 import { redactLogLine } from '../logs/file-lines.ts';
 import { WARNING } from '../logs/log-types.ts';
 import { messageOf } from '../logs/message.ts';
@@ -96,6 +96,10 @@ export const countLines = (tally: ErrorTally, lines: readonly LogLine[]): void =
 export const lastErrorMs = ({ errorGroups }: ErrorTally): number =>
   Math.max(...[...errorGroups.values()].map(({ bins }) => bins.at(-1)?.toMs ?? -Infinity));
 
+/** When the newest kind of error was first logged; -Infinity if there was none. */
+export const newestKindMs = ({ errorGroups }: ErrorTally): number =>
+  Math.max(...[...errorGroups.values()].map(({ bins }) => bins[0]?.fromMs ?? -Infinity));
+
 /**
  * Whether an error, or with `withOrdinary` any line, has occurred several times lately. Then its past is worth reading.
  */
@@ -171,16 +175,20 @@ export const errorPatterns = ({ errorGroups }: ErrorTally): readonly ErrorPatter
       unit,
       text: messageOf(text),
       count: countOf(bins),
+      ...(isError(quote.line) && { isDefinite: true }),
       firstMs: bins[0]?.fromMs ?? 0,
       lastMs: bins.at(-1)?.toMs ?? 0,
     };
   });
 
-/** The last line of a log whose steady flow of ordinary lines has stopped, with nothing in its place; usually undefined. */
+/**
+ * The last line of a log whose steady flow of ordinary lines has stopped, with nothing in its place, and when that flow
+ * began; usually undefined.
+ */
 export const lineBeforeSilence = (
   { ordinaryGroups, lastLine }: ErrorTally,
   nowMs: number,
-): LogLine | undefined => {
+): (LogLine & { readonly flowBeganMs: number }) | undefined => {
   // Requests are counted elsewhere, and are never quoted.
   if (
     lastLine === undefined ||
@@ -188,11 +196,13 @@ export const lineBeforeSilence = (
     nowMs - lastLine.atMs < STEADY_LINE.minMs
   )
     return undefined;
-  const hasStopped = ordinaryGroups
-    .values()
-    .some(
+  const beginnings = [...ordinaryGroups.values()]
+    .filter(
       ({ bins }) =>
         lastLine.atMs - (bins.at(-1)?.toMs ?? 0) < STEADY_LINE.minMs && hasFlowStopped(bins, nowMs),
-    );
-  return hasStopped ? redactLogLine(lastLine) : undefined;
+    )
+    .map(({ bins }) => bins[0]?.fromMs ?? 0);
+  return beginnings.length > 0
+    ? { ...redactLogLine(lastLine), flowBeganMs: Math.min(...beginnings) }
+    : undefined;
 };

@@ -6,13 +6,11 @@
 
 import { pick } from '../model/collections.ts';
 import type { Suspicion } from '../model/focus.ts';
-import { isUnusual } from './baseline.ts';
+import { isUnusual, NEW_NORMAL_MS } from './baseline.ts';
 import type { FlowReading } from './flows.ts';
 
 /** The usual levels are learned during this much time without a sign of slowness, ms. */
 const LEARNING_MS = 30_000;
-/** A higher level that harms nobody for this long becomes the usual one, ms. */
-const REBASELINE_MS = 3_600_000;
 /** A usual level that is not approached for this long is forgotten, so that a nightly job hides no later hang, ms. */
 const FORGET_MS = 600_000;
 /** An episode outlasts its last measurement by this long, because workers that time out together leave a gap, ms. */
@@ -121,7 +119,7 @@ export const addReading = (
     const key = keyOf(measurement);
     const episode = extendEpisode(episodes.get(key), measurement, nowMs);
     episodes.set(key, episode);
-    const isNewNormal = suspicion !== 'harmful' && nowMs - episode.sinceMs > REBASELINE_MS;
+    const isNewNormal = suspicion !== 'harmful' && nowMs - episode.sinceMs > NEW_NORMAL_MS.harmlessWait;
     if (isLearning || isNewNormal)
       usual.set(key, { ...raiseLevel(usual.get(key), measurement.samples), seenMs: nowMs });
   }

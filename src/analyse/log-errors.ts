@@ -14,6 +14,7 @@ import {
   errorPatterns,
   lineBeforeSilence,
   mayRepeat,
+  newestKindMs,
   repeatingErrors,
 } from './error-tally.ts';
 
@@ -26,6 +27,8 @@ export type LogHistory = {
   readonly withoutEchoes: ReturnType<typeof createEchoFilter>;
   /** The patterns that were last reported, and when they were counted, ms. */
   reported?: { readonly patterns: readonly ErrorPattern[]; readonly atMs: number };
+  /** When a new kind of error was last reported ahead of that schedule, ms. */
+  earlyReportMs?: number;
 };
 
 /** Creates a history without journal lines. The functions below change it in place. */
@@ -91,7 +94,9 @@ const talliesOf = ({ journals, files }: LogHistory): readonly ErrorTally[] => [
 const MAX_ERRORS_PER_UNIT = 8;
 
 /** Every change of a count is evaluated and recorded, so the patterns are limited in number and in frequency. */
-const PATTERN_LIMITS = { latest: 6, frequent: 6, everyMs: 10_000 };
+const PATTERN_LIMITS = { latest: 6, frequent: 6, everyMs: 10_000, earlyEveryMs: 60_000 };
+
+const SKEW_NOISE_MS = 1000;
 
 /** The latest patterns of one log, and the most frequent of the others. */
 const notablePatterns = (patterns: readonly ErrorPattern[]): readonly ErrorPattern[] => [
@@ -102,14 +107,20 @@ const notablePatterns = (patterns: readonly ErrorPattern[]): readonly ErrorPatte
   ...patterns.slice(-PATTERN_LIMITS.latest),
 ];
 
-/** Returns the notable error patterns of all logs, dated by our clock. A recent non-empty result is reused. */
+/** Returns the notable error patterns of all logs, dated by our clock. A recent result is reused, unless it is empty or lacks a new kind. */
 const currentPatterns = (
   history: LogHistory,
   { atMs, skewMs }: MeasurementOf<'logs-read'>,
 ): readonly ErrorPattern[] => {
   const { reported } = history;
-  if (reported?.patterns.length && Math.abs(atMs - reported.atMs) < PATTERN_LIMITS.everyMs)
-    return reported.patterns;
+  if (reported?.patterns.length && Math.abs(atMs - reported.atMs) < PATTERN_LIMITS.everyMs) {
+    const mayReportEarly = Math.abs(atMs - (history.earlyReportMs ?? 0)) >= PATTERN_LIMITS.earlyEveryMs;
+    const newestMs = Math.max(...reported.patterns.map(({ firstMs }) => firstMs)) + skewMs;
+    // The reported times are by our clock, whose distance from the node's is measured anew each time.
+    const hasNewKind = (tally: ErrorTally): boolean => newestKindMs(tally) > newestMs + SKEW_NOISE_MS;
+    if (!mayReportEarly || !talliesOf(history).some(hasNewKind)) return reported.patterns;
+    history.earlyReportMs = atMs;
+  }
   const patterns = talliesOf(history)
     .flatMap((tally) => notablePatterns(errorPatterns(tally)))
     .map((pattern) => ({ ...pattern, firstMs: pattern.firstMs - skewMs, lastMs: pattern.lastMs - skewMs }));
@@ -137,6 +148,7 @@ export const analyseLogErrors = (
       withWatchedAlias(snapshot, {
         ...pick(line, 'unit', 'invocation', 'text'),
         sinceMs: line.atMs - skewMs,
+        flowBeganMs: line.flowBeganMs - skewMs,
       }),
     );
   return { errors, ...(patterns.length > 0 && { patterns }), ...(silences.length > 0 && { silences }) };

@@ -2,7 +2,7 @@
 
 import type { RequestCount } from '../model/measurement-schema.ts';
 import type { UnitTraffic } from '../model/traffic.ts';
-import { isUnusual } from './baseline.ts';
+import { isUnusual, NEW_NORMAL_MS } from './baseline.ts';
 import { countOf } from './request-counts.ts';
 
 /** A shorter request is never slow, ms. */
@@ -11,8 +11,6 @@ const MIN_SLOW_MS = 750;
 const MIN_REQUESTS = 5;
 /** The past weighs as much as this many requests, so that the usual duration follows a gradual change. */
 const PAST_WEIGHT = 2000;
-/** A path that has not had its usual duration for this long gets a new one, ms. */
-const REBASELINE_MS = 6 * 3_600_000;
 const MAX_PATHS = 250;
 const PATHS_REPORTED = 10;
 
@@ -41,7 +39,7 @@ export const withRelativeSlowness = (
   // An undated sample of the past has the time 0.
   const baseline = usual.get(path);
   if (baseline?.atMs === 0) usual.set(path, { ...baseline, atMs });
-  else if (baseline && atMs - baseline.atMs > REBASELINE_MS) usual.delete(path);
+  else if (baseline && atMs - baseline.atMs > NEW_NORMAL_MS.duration) usual.delete(path);
   if (isMuchSlower(meanMs, usualMsOf(usual, path) ?? Infinity)) return { ...request, outcome: 'slow' };
   const past = usual.get(path) ?? { count: 0, ms: 0 };
   const ms = (past.ms * past.count + meanMs * count) / (past.count + count);
@@ -112,7 +110,7 @@ export const nextTail = (
   const ms = p95Of(requests);
   if (ms === undefined || countOf(requests) < SLOW_TAIL.requests) return tail && { usualMs: tail.usualMs };
   const { usualMs = ms, sinceMs = atMs } = tail ?? {};
-  if (atMs - sinceMs > REBASELINE_MS) return { usualMs: ms };
+  if (atMs - sinceMs > NEW_NORMAL_MS.duration) return { usualMs: ms };
   return isUnusual(ms, SLOW_TAIL.spread * usualMs, SLOW_TAIL.leastMs)
     ? { usualMs, sinceMs }
     : { usualMs: usualMs + TAIL_WEIGHT * (ms - usualMs) };

@@ -210,8 +210,12 @@ const addToUsual = ({ usual }: Series, { good, bad }: Counts): void => {
 
 /** Ends the run and adds its counts to the usual ones, unless it was an outage, which must not become usual. */
 const endRun = (series: Series, run: FailureRun): void => {
-  if (classifyRun(series, run) === 'new') series.outageEndMs = run.lastBadMs;
-  else addToUsual(series, run);
+  const novelty = classifyRun(series, run);
+  if (novelty !== 'new') addToUsual(series, run);
+  // A console that was opened during an outage does not know that it was new, but sees its end all the same.
+  const wasOutage =
+    series.category === 'errors' && novelty !== 'suspected' && badShare(run) >= BACKGROUND.share;
+  if (novelty === 'new' || wasOutage) series.outageEndMs = run.lastBadMs;
   series.run = undefined;
 };
 

@@ -7,6 +7,7 @@ import { assessmentOf } from '../model/lookup.ts';
 import { assessHealth } from './assess.ts';
 import { DETECTORS } from './detectors/list.ts';
 import type { EvaluationInput } from './health/evaluation-input.ts';
+import { isFirstSign, withFirstSign } from './incident/first-signs.ts';
 import { trackIncident, withSymptomKept } from './incident/track.ts';
 import { linkSymptoms } from './link/link.ts';
 import { rank } from './rank.ts';
@@ -30,17 +31,17 @@ export const evaluateCluster = (
   // 3. Which problem explains which?
   const linked = linkSymptoms(detections, health);
   // 4. Which matters most?
-  const ranked = rank(linked, health);
-  // 5. How does the incident go on? Its cause keeps the headline, and accounts for what it leaves behind.
-  const { findings, incident } = trackIncident(
-    previous?.incident,
-    withSymptomKept(previous?.findings[0], ranked),
+  const ranked = rank(
+    linked.filter((finding) => !isFirstSign(finding)),
     health,
   );
+  // 5. How does the incident go on? Its cause keeps the headline, and accounts for what it leaves behind.
+  const tracked = trackIncident(previous?.incident, withSymptomKept(previous?.findings[0], ranked), health);
+  const { findings, dismissedSigns } = withFirstSign(tracked, linked.filter(isFirstSign), health, previous);
   // 6. The verdict and the headline follow from that list.
-  const summary = summarise(findings, incident, health, previous);
+  const summary = summarise(findings, tracked.incident, health, previous);
   // 7. The findings become part of the instances' states. Caches are keyed by `health`, so it is kept if possible.
   // The guard reads these states, so they include the leftovers that a recovery hides.
   const states = withFindings(health, ranked, previous);
-  return Object.assign(states, summary, states !== health && { assessment: health });
+  return Object.assign(states, summary, { dismissedSigns }, states !== health && { assessment: health });
 };

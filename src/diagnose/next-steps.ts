@@ -29,7 +29,7 @@ import { elapsedOnNode, isUp } from '../model/unit-state.ts';
 import { type Undo, undoOf } from './clues/changes.ts';
 import { differencesOf } from './clues/differences.ts';
 import { detectorOf } from './detectors/list.ts';
-import { recoversAfter, rejoinMs } from './health/blocked.ts';
+import { rejoinMs } from './health/blocked.ts';
 import { isBooting } from './health/power.ts';
 import { predictBringUp } from './health/units-to-start.ts';
 import { withBootstraps } from './steps/bootstrap.ts';
@@ -349,20 +349,11 @@ const justStartedOn = (cluster: Cluster, service: ServiceName): readonly NodeNam
   });
 };
 
-const waitText = (cluster: Cluster, service: ServiceName): Pick<Proposal, 'message' | 'why'> => {
-  const dependency = recoversAfter(cluster.services.get(service));
-  return dependency === undefined
-    ? {
-        message: `wait for ${service} on ${listNodes(justStartedOn(cluster, service))}`,
-        why: 'it has just started, and the services that need it should recover soon',
-      }
-    : { message: `wait for ${service}`, why: `${dependency} is back, so ${service} should recover soon` };
-};
-
 const waitStep = (cluster: Cluster, service: ServiceName, replaced: readonly Proposal[]): Proposal => ({
   id: `wait ${service}`,
   cause: replaced[0]?.cause ?? '',
-  ...waitText(cluster, service),
+  message: `wait for ${service} on ${listNodes(justStartedOn(cluster, service))}`,
+  why: 'it has just started, and the services that need it should recover soon',
   lastResort: false,
   nodes: [...new Set(replaced.flatMap((proposal) => proposal.nodes))],
   isWait: true,
@@ -370,13 +361,10 @@ const waitStep = (cluster: Cluster, service: ServiceName, replaced: readonly Pro
   restoredInstances: [...new Set(replaced.flatMap(({ restoredInstances }) => restoredInstances))],
 });
 
-/**
- * The service to wait for instead of trying a last resort: one that is recovering or has just started; usually none.
- */
+/** The service to wait for instead of trying a last resort: one that has just started; usually none. */
 const serviceToAwait = (cluster: Cluster, { lastResort, action }: Proposal): ServiceName | undefined => {
   if (!lastResort || action?.target.kind !== 'instance') return undefined;
   const { service } = action.target;
-  if (recoversAfter(cluster.services.get(service)) !== undefined) return service;
   // The most basic dependency comes last in the closure.
   const needs = [service, ...allHardDependencies(cluster.topology, service)];
   return needs.findLast((name) => justStartedOn(cluster, name).length > 0);

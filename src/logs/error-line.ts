@@ -24,9 +24,9 @@ export const isError = ({ priority, text }: LogLine): boolean =>
 /** The phrases with which a running program reports that it has rejected a request, or is blocked. */
 const REFUSAL =
   /\b(?:crit(?:ical)?|reject(?:ed|ing)?|refusing|defer(?:red|ring)|exceed(?:ed|s)|exhausted|expired|unavailable|unreachable|incorrect|timeout|deadlock|still waiting|stalled|stuck|(?<!accept )read-?only|not (?:allowed|responding|available)|is (?:full|locked)|couldn't|dropp(?:ed|ing))\b(?![=_])/iu;
-/** A count of zero errors: "0 errors", "failed=0". */
+/** A count of zero errors: "0 errors", "failed=0", "keys expired: 0". */
 const NO_ERRORS =
-  /\b(?:0|no|without) (?:errors?|fail(?:ed|ures?))\b|\b(?:err(?:ors?)?|fail(?:ed|ures?))"?[=:] ?(?:0\b|false|none|null|<nil>|"")/giu;
+  /\b(?:0|no|without) (?:errors?|fail(?:ed|ures?))\b|\b(?:err(?:ors?)?|fail(?:ed|ures?))"?[=:] ?(?:0\b|false|none|null|<nil>|"")|\b[a-z]{2,12}ed: 0\b(?![.:x]\w)/giu;
 /** A placeholder for a missing value: `client_name=unknown`, `unknown[10.0.0.1]`, `[unknown]`. */
 const PLACEHOLDER = /[=[<("](?:unknown|undefined)\b(?! \w{1,20}(?:[ ":]|$))|\bunknown\[/giu;
 /** A client disconnected early, as health checks (ours too) do. The last phrase starts such a Python traceback. */

@@ -21,7 +21,7 @@ import type { LatestResults } from './collector-results.ts';
 import type { FaultSeries } from './fault-series.ts';
 import type { Finding } from './finding.ts';
 import type { HostFault, HostHistory } from './host.ts';
-import type { Incident } from './incident.ts';
+import type { DismissedSigns, Incident } from './incident.ts';
 import type { CheckId, CheckTarget, InstanceId, Inventory, NodeName } from './inventory.ts';
 import type { NodeUnits, ProbeResult, SshState, UnitFacts, UnmetConditions } from './observation.ts';
 import type { PowerTransition, Reason } from './reason.ts';
@@ -183,8 +183,6 @@ export type ServiceState = {
   readonly partlyBlockedBy?: Blocker;
   /** A direct or indirect dependency that is completely unavailable now. */
   readonly missingDependency?: ServiceName;
-  /** The dependency `after` was unavailable and is back since `sinceMs`. This service may need a moment longer. */
-  readonly recovers?: { readonly after: ServiceName; readonly sinceMs?: number };
   readonly instances: readonly InstanceId[];
   readonly quorum?: QuorumState;
   /**
@@ -360,6 +358,7 @@ export type Cluster = ClusterHealth & {
   readonly assessment?: ClusterHealth;
   /** The present incident, or one that has just closed. */
   readonly incident?: Incident;
+  readonly dismissedSigns?: DismissedSigns;
   /** The faults of the last minutes, by which the next evaluation recognises one that recurs. */
   readonly series: readonly FaultSeries[];
 };

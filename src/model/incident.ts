@@ -19,6 +19,8 @@ export type Incident = {
   readonly cause: Pick<Finding, (typeof INCIDENT_CAUSE_FIELDS)[number]>;
   /** The services that the cause was seen to affect. */
   readonly affected: readonly ServiceName[];
+  /** Since when only symptoms are reported, although the cause is not seen to be gone. */
+  readonly unseenMs?: number;
   /** When the cause was first seen to be gone; absent while the incident is open. */
   readonly repairedMs?: number;
   /** The time for the recovery counts from here: from the repair, or from when the repaired units had started. */
@@ -26,3 +28,6 @@ export type Incident = {
   /** The names of the subjects that still failed at the last evaluation. */
   readonly leftovers?: readonly string[];
 };
+
+/** For each variant of a first sign, when one last ended without a fault. */
+export type DismissedSigns = Readonly<Record<string, number>>;

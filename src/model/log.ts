@@ -50,6 +50,8 @@ export type RepeatingError = Shape<typeof repeatingErrorSchema>;
 
 const errorPatternSchema = logLineSchema.pick({ unit: true, text: true }).extend({
   count: z.number(),
+  /** The record is an error by its level or its text, and does not merely have a word such as "timeout". */
+  isDefinite: z.boolean().optional(),
   /** The first and the last record that was read, by our clock. */
   firstMs: z.number(),
   lastMs: z.number(),
@@ -66,7 +68,7 @@ export const logErrorsSchema = z.object({
     .array(
       logLineSchema
         .pick({ unit: true, invocation: true })
-        .extend({ sinceMs: z.number(), text: z.string().optional() }),
+        .extend({ sinceMs: z.number(), flowBeganMs: z.number().optional(), text: z.string().optional() }),
     )
     .optional(),
 });

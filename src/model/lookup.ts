@@ -1,6 +1,7 @@
 /** Common lookups and predicates on the units, nodes and services of a cluster. */
 
 import type {
+  CheckFacts,
   Cluster,
   ClusterFacts,
   ClusterHealth,
@@ -286,12 +287,23 @@ export const nodeAtAddress = (
   return (nodes.find(({ address }) => address === host) ?? nodes.find(({ name }) => hasAddress(name)))?.name;
 };
 
-/** The checks whose last polls have failed, although their instances still count as healthy. Usually empty. */
-export const unconfirmedFailures = oncePerCluster(({ facts, instances }) => [
+/** A service that is too slow passes some of its checks, so one good answer after a short hang proves little, ms. */
+const AFTER_HANG_MS = 8000;
+
+const hasJustHung = ({ firstFailure, lastFailure }: CheckFacts, nowMs: number): boolean =>
+  lastFailure?.ok === false &&
+  lastFailure.failure.kind === 'timeout' &&
+  nowMs - (firstFailure?.atMs ?? 0) < 2 * AFTER_HANG_MS &&
+  nowMs - lastFailure.atMs < AFTER_HANG_MS;
+
+/** The checks that fail or have just timed out, although their instances still count as healthy. Usually empty. */
+export const unconfirmedFailures = oncePerCluster(({ facts, instances, atMs }) => [
   ...facts.checks
     .values()
     .filter(
-      ({ failuresInRow, lastOk, target }) =>
-        failuresInRow > 0 && lastOk && instances.get(target.instance)?.verdict === 'ok',
+      (check) =>
+        (check.failuresInRow > 0 || hasJustHung(check, atMs)) &&
+        check.lastOk &&
+        instances.get(check.target.instance)?.verdict === 'ok',
     ),
 ]);

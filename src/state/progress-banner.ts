@@ -7,7 +7,7 @@
 import { touchedUnits } from '../act/plan/conflicts.ts';
 import { detectorOf } from '../diagnose/detectors/list.ts';
 import type { NodeBoot } from '../diagnose/first-boot/boot-types.ts';
-import { canHeadlineWait } from '../diagnose/incident/steady-headline.ts';
+import { steadyHeadline } from '../diagnose/incident/steady-headline.ts';
 import type { Plan } from '../model/action.ts';
 import { singleActionOf } from '../model/actions/rollouts.ts';
 import { verbs } from '../model/actions/verbs.ts';
@@ -114,15 +114,13 @@ const clusterBootStartMs = (state: AppState): number | undefined => {
 /** Updates the fields that the header carries from one evaluation to the next. */
 export const withHeaderHistory = (before: AppState, state: AppState): AppState => {
   const previous = before.debouncedCluster ?? before.cluster;
-  const sentenceSource = before.sentenceSource ?? previous;
   const isLive = state.mode.source !== 'past';
   const { headline, findings } = state.cluster;
   const isHealthy = isLive && headline.verdict === 'ok' && !hasOnlyAnomaly(findings);
   return {
     ...state,
     debouncedCluster: isLive && isTransientChange(previous, state.cluster) ? previous : undefined,
-    sentenceSource:
-      isLive && !state.fleet && canHeadlineWait(sentenceSource, state.cluster) ? sentenceSource : undefined,
+    ...steadyHeadline(isLive && !state.fleet ? before : {}, before.cluster, state.cluster),
     bootSinceMs: clusterBootStartMs(state),
     healthySinceMs: isHealthy ? (state.healthySinceMs ?? state.nowMs) : undefined,
   };

@@ -6,6 +6,7 @@
 
 import type { InterruptedRollout } from '../act/audit/interrupted.ts';
 import type { FleetReport } from '../diagnose/fleet/headline.ts';
+import type { HeadlineTimes } from '../diagnose/incident/steady-headline.ts';
 import type { EndedIncident } from '../history/incident/incident-times.ts';
 import type { OperatorAction } from '../history/incident/operator-actions.ts';
 import type { JournalEvent } from '../logs/log-types.ts';
@@ -292,6 +293,7 @@ export type AppState = DisplayedData & {
   readonly debouncedCluster?: Cluster;
   /** An earlier evaluation, whose sentence the header keeps until the new one has settled. */
   readonly sentenceSource?: Cluster;
+  readonly headlineTimes?: HeadlineTimes;
   /** Set while the logs view is open. */
   readonly logs: LogsState | undefined;
   /** Number of logs opened so far. */

@@ -41,7 +41,10 @@ const RENAMED_KINDS = new Map<unknown, string>(
     step: 'boot-step-failed',
     'tasks-refused': 'task-limit',
     'this-end': 'local-fault',
-    'unit-file': 'unit-file-unusable',
+    'unit-file': 'unit-problem',
+    'unit-file-unusable': 'unit-problem',
+    'failing-starts': 'unit-problem',
+    'stray-process': 'unit-problem',
   }),
 );
 

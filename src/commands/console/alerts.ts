@@ -9,7 +9,7 @@
 
 import { detectorOf } from '../../diagnose/detectors/list.ts';
 import { causeText } from '../../diagnose/reasons/cause-text.ts';
-import { lastStarts } from '../../diagnose/summary/episodes.ts';
+import { lastStarts } from '../../diagnose/signals/starts.ts';
 import { verdictSentence } from '../../diagnose/summary/headline.ts';
 import type { Cluster, Headline, Verdict } from '../../model/cluster.ts';
 import { type Finding, subjectName } from '../../model/finding.ts';

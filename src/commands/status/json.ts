@@ -107,7 +107,7 @@ const serviceJson = (service: ServiceState) => ({
     'sinceMs',
   ),
   reason: reasonText(service.reason),
-  recovery: service.recovers && { dependency: service.recovers.after, sinceMs: service.recovers.sinceMs },
+
   quorum: service.quorum && quorumJson(service.quorum),
 });
 

@@ -79,8 +79,6 @@ export type Detection = Partial<Pick<Finding, OptionalField>> & {
   readonly covers?: readonly InstanceState[];
   /** For a cause: the instances whose failure it explains only if no dependency does. */
   readonly coversUnexplained?: readonly InstanceState[];
-  /** For a cause: the observation is exact, but a fault in a dependency could produce it, too. */
-  readonly mayBeEffect?: boolean;
   /** For a network fault: the nodes whose outgoing connections it hinders. */
   readonly disconnects?: readonly NodeName[];
   /** For a cause: the fault may affect only this host, so an outage that has no other cause is doubtful. */

@@ -22,6 +22,7 @@ import { delaysOf, hasBaseline, instanceOfUnit, withInstances } from '../signals
 import { dependencyPaths } from '../signals/dependencies.ts';
 import type { NodeError } from '../signals/log-errors.ts';
 import { logErrorsOf } from '../signals/log-errors.ts';
+import { isFallingSilent } from '../signals/silent-nodes.ts';
 import { hopsByAwaitedInstance, waitStates } from '../signals/waits.ts';
 import type { Detection, Detector, DetectorDescription } from './detector.ts';
 
@@ -207,7 +208,6 @@ const describePath = (flows: Group<SlowFlow>): Detection => {
       sinceMs,
     ),
     subjects: nodes.map(nodeSubject),
-    mayBeEffect: true,
     summary: `The network ${path} is slow: ${problemText}.`,
     advice: `check the network ${path}: ping, mtr, tc qdisc, the MTU`,
   };
@@ -226,7 +226,7 @@ const slowPaths = (cluster: ClusterHealth): readonly Detection[] => {
   const flows = withInstances(cluster, cluster.facts.waits, (facts) => facts.slowPaths)
     .filter(({ instance }) => !isSystemOrJob(serviceByName(cluster.topology, instance.service)))
     .map((flow) => ({ ...flow, peer: nodeAtAddress(cluster, flow.host, flow.instance.node) }))
-    .filter(({ peer, instance }) => peer !== instance.node)
+    .filter(({ peer, instance }) => peer !== instance.node && !(peer && isFallingSilent(peer, cluster)))
     .filter((flow) => isOnRequestPath(flow, cluster));
   return groupsOf(flows, (flow) => (flow.peer ? 'within the cluster' : peerText(flow))).map(describePath);
 };
@@ -316,7 +316,6 @@ const describeMainClient = (client: MainClient, cluster: ClusterHealth): Detecti
     ...slowdownOf([instance], `${holdingText} to port ${port}`, 'connections', sinceMs),
     summary: `${client.host === '' ? asSentence(holdingText) : holdingText} to ${serviceTitle(cluster.topology, instance.service)} on ${instance.node}.`,
     advice: `find out why ${clientName} keeps so many connections open (ss -tn sport :${port} on ${instance.node})`,
-    mayBeEffect: true,
   };
 };
 

@@ -8,6 +8,7 @@ import { DIAGNOSTIC_DETECTORS } from './diagnosed.ts';
 import { disk, nearlyFullDisk } from './disk.ts';
 import { ENTRY_POINT_DETECTORS } from './entry-points.ts';
 import { failedStep, lateStep, stoppedWithDependency } from './first-boot.ts';
+import { firstSigns } from './first-signs.ts';
 import { GROUP_DETECTORS } from './groups.ts';
 import { INTERNAL_FAULT_DETECTORS } from './internal-faults.ts';
 import { LIMIT_DETECTORS } from './limits.ts';
@@ -18,7 +19,7 @@ import { NODE_DETECTORS } from './nodes.ts';
 import { PROGRESS_DETECTORS } from './progress.ts';
 import { recovering } from './recovering.ts';
 import { recurring } from './recurring.ts';
-import { CHECK_DETECTORS, earlyCheckFailures, PROCESS_DETECTORS } from './running.ts';
+import { CHECK_DETECTORS, PROCESS_DETECTORS } from './running.ts';
 import { serviceLoss } from './service-loss.ts';
 import { failingSsh } from './ssh.ts';
 import { stalledService } from './stalls.ts';
@@ -57,7 +58,7 @@ export const DETECTORS: readonly Detector[] = [
   backendServers,
   logErrors,
   silentLog,
-  earlyCheckFailures,
+  firstSigns,
   ...WARNING_DETECTORS,
   failingSsh,
   nearlyFullDisk,

@@ -7,6 +7,7 @@ import { instanceAt, instancesAmong, suspectInstances } from '../../model/lookup
 import { listNodes } from '../../model/text/name-lists.ts';
 import { isOpenAt, unitDiagnosticsOf, unreachablePartnersOf } from '../health/diagnostics.ts';
 import { filteredText, hostFaultText } from '../reasons/host-text.ts';
+import { isFallingSilent } from '../signals/silent-nodes.ts';
 import { lastResortRestarts } from '../steps/proposal.ts';
 import type { Detection, Detector } from './detector.ts';
 
@@ -147,7 +148,9 @@ export const NETWORK_DETECTORS: readonly Detector[] = [
     isInferred: true,
     detect: (cluster) =>
       partitionsAmong(
-        suspectInstances(cluster).flatMap((instance) => failingFlowsOf(instance, cluster)),
+        suspectInstances(cluster)
+          .flatMap((instance) => failingFlowsOf(instance, cluster))
+          .filter((flow) => !isFallingSilent(flow.to.node, cluster)),
         cluster,
       ).map((partition) => describePartition(partition, cluster)),
     // A hung server with a full accept queue looks like a firewall until its node's diagnostics arrive.

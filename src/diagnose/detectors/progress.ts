@@ -74,7 +74,11 @@ const startingText = (
   );
   const isOneNode = affectedNodes.size === 1 && nodes.size > 1;
   const isSingleStart = startingInstances.length === 1 && (isOneNode || counts.ok === instances.size - 1);
-  if (mainInstance.verdict === 'late' || isSingleStart) {
+  const isSingleService =
+    startingInstances.every(({ service }) => service === mainInstance.service) &&
+    counts.ok > 0 &&
+    counts.ok === instances.size - startingInstances.length;
+  if (mainInstance.verdict === 'late' || isSingleStart || isSingleService) {
     const startingNodes = startingInstances.flatMap(({ service, node }) =>
       service === mainInstance.service ? node : [],
     );

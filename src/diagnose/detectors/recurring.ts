@@ -19,12 +19,19 @@ import {
   MAX_EPISODE_GAP_MS,
   seriesQuietMs,
 } from '../../model/fault-series.ts';
-import { instanceSubject, nodeSubject } from '../../model/finding.ts';
-import { logLinesOn, membersOf, unitOn } from '../../model/lookup.ts';
+import { type Finding, instanceSubject, nodeSubject, type Subject } from '../../model/finding.ts';
+import { instancesAmong, logLinesOn, membersOf, unitOn } from '../../model/lookup.ts';
 import type { CrashSeries, LogLine, RestartSeries } from '../../model/observation.ts';
 import { listNames, listNodes } from '../../model/text/name-lists.ts';
 import { serviceByUnit, serviceTitle } from '../../model/topology/graph.ts';
-import { elapsedOnNode, isCrashing, RESTARTS_TO_LOOP } from '../../model/unit-state.ts';
+import {
+  elapsedOnNode,
+  hasFailed,
+  isCrashing,
+  isDownForGood,
+  isUp,
+  RESTARTS_TO_LOOP,
+} from '../../model/unit-state.ts';
 import { stoppedAtSameTime } from '../health/unit-verdict.ts';
 import { failedText } from '../reasons/unit-reasons.ts';
 import { READ_LOG } from '../steps/proposal.ts';
@@ -130,6 +137,24 @@ const restartSeries = (cluster: ClusterHealth): readonly FaultSeries[] =>
     }),
   );
 
+/** A check that was under way at a crash may still pass, ms. */
+const LATE_PASS_MS = 2000;
+
+/** Whether the cause's instances have passed a check since the episode before the last. If not, they are simply down. */
+export const worksBetweenEpisodes = ({ subjects, recurrence }: Finding, cluster: ClusterHealth): boolean => {
+  const intervalMs = recurrence && episodeIntervalMs(recurrence);
+  if (recurrence === undefined || intervalMs === undefined) return false;
+  const sinceMs = recurrence.lastMs - intervalMs + LATE_PASS_MS;
+  return instancesAmong(cluster, subjects).some(
+    ({ unit, checks }) =>
+      !(unit && isDownForGood(unit)) &&
+      checks.some(({ id }) => (cluster.facts.checks.get(id)?.lastOk?.atMs ?? 0) > sinceMs),
+  );
+};
+
+export const recurringSentence = ({ where, why }: Pick<Finding, 'where' | 'why'>): string =>
+  `${where} fails repeatedly: ${why}.`;
+
 const describeSeries = (series: FaultSeries, cluster: ClusterHealth): Detection => {
   const { kind, subjects, nodes, services, why, count, firstMs, lastMs } = series;
   const isOfNodes = subjects.every((subject) => subject.kind === 'node');
@@ -144,7 +169,7 @@ const describeSeries = (series: FaultSeries, cluster: ClusterHealth): Detection 
     recurrence: { count, firstMs, lastMs },
     sinceMs: firstMs ?? lastMs,
     priority: 'minor',
-    summary: `${location} fails repeatedly: ${why}.`,
+    summary: recurringSentence({ where: location, why }),
     impact: `${worksNowText}Users may notice each time that it fails.`,
     advice: ({ instances }) =>
       instances ? `${READ_LOG} ${instances}` : `look for an intermittent fault: ${location}`,
@@ -154,17 +179,37 @@ const describeSeries = (series: FaultSeries, cluster: ClusterHealth): Detection 
 /** One crash proves no fault. But the unit has to run for this long before it counts as healthy again, ms. */
 const PROBATION_MS = 60_000;
 
+/** When the instance crashed, if that was its first crash, is recent, and systemd restarts it; usually undefined. */
+const firstCrashMs = ({ node, unit }: InstanceState, cluster: ClusterHealth): number | undefined => {
+  if (unit?.crashes?.count !== 1 || hasFailed(unit) || unit.crashes.lastMs < AFTER_BOOT_GRACE_MS)
+    return undefined;
+  const crashMs = localTimeAt(cluster.facts.clocks.get(node) ?? [], unit.crashes.lastMs) ?? 0;
+  return cluster.atMs - crashMs < PROBATION_MS ? Math.floor(crashMs / 1000) * 1000 : undefined;
+};
+
+/**
+ * The sentence about a single instance that has crashed once; else undefined. It holds while the unit is down, starts
+ * and works again, so the headline need not follow those states.
+ */
+export const firstCrashSentence = (
+  subjects: readonly Subject[],
+  cluster: ClusterHealth,
+): string | undefined => {
+  const [instance] = subjects.length === 1 ? instancesAmong(cluster, subjects) : [];
+  if (instance === undefined || firstCrashMs(instance, cluster) === undefined) return undefined;
+  return `${serviceTitle(cluster.topology, instance.service)} has just crashed on ${instance.node}.`;
+};
+
 const describeFirstCrash = (instance: InstanceState, cluster: ClusterHealth): Detection | [] => {
-  const { node, service, unit, verdict } = instance;
-  if (unit?.crashes?.count !== 1 || verdict !== 'ok' || unit.crashes.lastMs < AFTER_BOOT_GRACE_MS) return [];
-  const sinceMs = localTimeAt(cluster.facts.clocks.get(node) ?? [], unit.crashes.lastMs) ?? 0;
-  if (cluster.atMs - sinceMs >= PROBATION_MS) return [];
+  const sinceMs = instance.verdict === 'ok' ? firstCrashMs(instance, cluster) : undefined;
+  if (sinceMs === undefined) return [];
+  const subjects = [instanceSubject(instance)];
   return {
-    subjects: [instanceSubject(instance)],
+    subjects,
     role: 'anomaly',
-    summary: `${serviceTitle(cluster.topology, service)} has just crashed on ${node}, and systemd has restarted it.`,
-    impact: 'It works at this moment. It is not known yet whether it crashes again.',
-    sinceMs: Math.floor(sinceMs / 1000) * 1000,
+    summary: firstCrashSentence(subjects, cluster),
+    impact: `systemd ${isUp(instance.unit) ? 'has restarted' : 'will restart'} it. It is not known yet whether it crashes again.`,
+    sinceMs,
   };
 };
 

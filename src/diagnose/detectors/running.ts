@@ -5,20 +5,12 @@
 
 import { statusFaultOf } from '../../facts/health-response.ts';
 import { targetPhrase } from '../../model/actions/action-name.ts';
-import type { CheckFacts, Cluster, ClusterHealth, InstanceState } from '../../model/cluster.ts';
-import { groupsOf } from '../../model/collections.ts';
+import type { Cluster, ClusterHealth, InstanceState } from '../../model/cluster.ts';
 import type { Finding } from '../../model/finding.ts';
 import { instanceSubject } from '../../model/finding.ts';
-import {
-  instancesAmong,
-  isSystemdSilent,
-  membersOf,
-  suspectInstances,
-  unconfirmedFailures,
-} from '../../model/lookup.ts';
-import { listNames } from '../../model/text/name-lists.ts';
+import { instancesAmong, isSystemdSilent, suspectInstances } from '../../model/lookup.ts';
 import { sentenceList } from '../../model/text/phrases.ts';
-import { isSystemOrJob, serviceByName, serviceTitle } from '../../model/topology/graph.ts';
+import { serviceTitle } from '../../model/topology/graph.ts';
 import { isUp } from '../../model/unit-state.ts';
 import { isDrained } from '../health/backends.ts';
 import { showsDirectFault } from '../health/blocked.ts';
@@ -35,7 +27,7 @@ import {
   manualStepOn,
 } from '../steps/proposal.ts';
 import type { Detector } from './detector.ts';
-import { instanceDetector, singleDetector } from './detector.ts';
+import { instanceDetector } from './detector.ts';
 
 /** The remedy for a known fault, which takes the place of a restart; undefined if there is none. */
 const remedyFor = ({ reason, unit }: InstanceState): string | undefined => {
@@ -150,7 +142,6 @@ export const CHECK_DETECTORS: readonly Detector[] = [
       return {
         reason,
         ...(lost && lost.sinceMs < cluster.facts.startedAtMs && { brokeAtMs: lost.sinceMs }),
-        mayBeEffect: true,
         // A balancer only reports its dead servers. It is the cause if it has taken them out itself.
         isUnexplained: !isSelfInflicted,
         advice: ({ nodes }) => `check the servers behind ${instance.service} on ${nodes}`,
@@ -183,46 +174,3 @@ export const CHECK_DETECTORS: readonly Detector[] = [
     steps: restartSteps,
   }),
 ];
-
-const hasFailingService = (cluster: ClusterHealth): boolean =>
-  suspectInstances(cluster).some(
-    ({ service, verdict }) => verdict !== 'ok' && !isSystemOrJob(serviceByName(cluster.topology, service)),
-  );
-
-/** Single packets get lost all the time. Failures count if they share a node, or hit most members of a service. */
-const relatedFailures = (cluster: ClusterHealth): readonly CheckFacts[] => {
-  const checks = unconfirmedFailures(cluster);
-  const ofNodes = groupsOf(checks, ({ target }) => target.node).filter(
-    (group) => group.length > 1 || group[0].failuresInRow > 1,
-  );
-  const ofServices = groupsOf(checks, ({ target }) => target.service).filter(
-    (group) => group.length > Math.max(1, membersOf(cluster, group[0].target.service).length / 2),
-  );
-  return [...ofNodes, ...ofServices].flat();
-};
-
-export const earlyCheckFailures: Detector = {
-  isUnconfirmed: true,
-  ...singleDetector(
-    {
-      kind: 'early-check-failures',
-      title: 'Checks begin to fail',
-      condition:
-        'Checks have failed twice on one node, or on most members of a service, but not yet often enough to count.',
-    },
-    'anomaly',
-    (cluster) => {
-      const checks = relatedFailures(cluster);
-      if (checks.length === 0 || hasFailingService(cluster)) return undefined;
-      const instances = new Set(checks.flatMap(({ target }) => cluster.instances.get(target.instance) ?? []));
-      const titles = [...new Set(checks.map(({ target }) => serviceTitle(cluster.topology, target.service)))];
-      return {
-        subjects: [...instances].map(instanceSubject),
-        summary: `The checks of ${titles.length > 1 ? 'several services' : titles[0]} have begun to fail.`,
-        impact: 'It is not known yet whether that lasts.',
-        detail: `checking again: ${listNames([...instances].map(({ id }) => id))}`,
-        sinceMs: Math.min(...checks.map(({ lastOk }) => lastOk?.atMs ?? cluster.atMs)),
-      };
-    },
-  ),
-};

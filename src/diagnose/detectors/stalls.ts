@@ -9,12 +9,13 @@ import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
 import type { Group } from '../../model/collections.ts';
 import { groupsOf } from '../../model/collections.ts';
 import { instanceSubject } from '../../model/finding.ts';
-import { instancesAmong, oncePerCluster } from '../../model/lookup.ts';
+import { instancesAmong } from '../../model/lookup.ts';
 import { listNodes } from '../../model/text/name-lists.ts';
 import { serviceTitle } from '../../model/topology/graph.ts';
 import { mayHaveUnreachablePartner } from '../health/diagnostics.ts';
 import { type Delay, delaysOf } from '../signals/delays.ts';
 import { readRunningLog } from '../signals/log-errors.ts';
+import { newFailuresByNode } from '../signals/silent-nodes.ts';
 import {
   awaitedPeerText,
   DNS_PORT,
@@ -23,7 +24,6 @@ import {
   hopsText,
   localBackends,
   runsContainers,
-  SEVERE_WAIT_MS,
   waitStates,
 } from '../signals/waits.ts';
 import { lastResortRestarts } from '../steps/proposal.ts';
@@ -31,9 +31,6 @@ import type { Detection, Detector } from './detector.ts';
 
 /** A stall may have begun this long before it was first measured, ms. */
 const ONSET_UNCERTAINTY_MS = 30_000;
-
-/** The loss of a node is recognised within about this time of its last answer, ms. */
-const NODE_LOSS_MS = 15_000;
 
 /** The signs of slowness at these instances that have a description, such as a long accept queue. */
 const describedDelaysAt = (instances: readonly InstanceState[], cluster: ClusterHealth): readonly Delay[] =>
@@ -68,15 +65,6 @@ const adviceFor = ({ from, to, wait }: Hop, peerText: string): string => {
     : `check ${peerText}, which is outside the watched services; a restart will not help`;
 };
 
-const newFailuresByNode = oncePerCluster(({ facts, atMs }) =>
-  Map.groupBy(
-    facts.checks
-      .values()
-      .filter(({ failuresInRow, lastOk }) => failuresInRow > 0 && atMs - (lastOk?.atMs ?? 0) < NODE_LOSS_MS),
-    ({ target }) => target.node,
-  ),
-);
-
 /**
  * Whether the time may be lost elsewhere than in the awaited instance: behind a Unix socket, which has no timers, or on
  * the way to a node whose checks have just begun to fail.
@@ -101,8 +89,6 @@ const describeWait = (hops: Group<Hop>, cluster: ClusterHealth): Detection => {
     summary: `${serviceTitle(cluster.topology, first.from.service)} is waiting for ${peerText}.`,
     isUnexplained: first.to !== undefined && mayBeInnocent(first.to, cluster),
     advice: adviceFor(first, peerText),
-    // A short wait or a firewall before an outside host counts for less than a fault in a dependency.
-    mayBeEffect: first.to !== undefined || hops.every(({ wait }) => (wait.waitMs ?? 0) < SEVERE_WAIT_MS),
   };
 };
 

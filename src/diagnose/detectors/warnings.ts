@@ -87,31 +87,36 @@ export const leftoverClaims = (instance: InstanceState, cluster: ClusterHealth):
   });
 };
 
-/** Makes a warning detector from a rule about one healthy instance. `problemOf` returns no text if all is well. */
-const instanceWarningDetector = (
-  description: DetectorDescription,
-  problemOf: (instance: InstanceState, unit: UnitFacts, cluster: ClusterHealth) => string | undefined | false,
-): Detector => ({
-  ...description,
-  role: 'warning',
-  isPerInstance: true,
-  detect: (cluster) =>
-    [...cluster.instances.values()].flatMap((instance): Detection | [] => {
-      // Only an instance whose unit contradicts its checks has this reason, which keeps a healthy cluster cheap.
-      const text =
-        instance.reason?.kind === 'contradicted' &&
-        instance.unit &&
-        problemOf(instance, instance.unit, cluster);
-      if (!text) return [];
-      const title = serviceTitle(cluster.topology, instance.service);
-      return {
-        subjects: [instanceSubject(instance)],
-        reason: { kind: 'warning', text, label: 'no unit' },
-        summary: ({ place }) => `${title} on ${place} ${text}.`,
-        impact: 'It works now, but may not come back after a restart or a boot.',
-      };
-    }),
-});
+/** Describes the problem with the unit of an instance that passes its checks; undefined if that is not certain. */
+const unitProblemText = (
+  instance: InstanceState,
+  unit: UnitFacts,
+  cluster: ClusterHealth,
+): string | undefined => {
+  if (isUp(unit)) return loadFault(unit)?.textWhileRunning;
+  if (isActivating(unit) && isInRestartLoop(unit))
+    return 'answers, but its unit has failed to start several times';
+  return isDownForGood(unit) && isAfterStop(lastPassMs(instance, cluster), instance, unit, cluster)
+    ? `answers, but its unit ${hasFailed(unit) ? 'has failed' : 'is stopped'}: another process holds its port`
+    : undefined;
+};
+
+const unitProblems = (cluster: ClusterHealth): readonly Detection[] =>
+  [...cluster.instances.values()].flatMap((instance): Detection | [] => {
+    // Only an instance whose unit contradicts its checks has this reason, which keeps a healthy cluster cheap.
+    const text =
+      instance.reason?.kind === 'contradicted' &&
+      instance.unit &&
+      unitProblemText(instance, instance.unit, cluster);
+    if (!text) return [];
+    const title = serviceTitle(cluster.topology, instance.service);
+    return {
+      subjects: [instanceSubject(instance)],
+      reason: { kind: 'warning', text, label: 'no unit' },
+      summary: ({ place }) => `${title} on ${place} ${text}.`,
+      impact: 'It works now, but may not come back after a restart or a boot.',
+    };
+  });
 
 export const WARNING_DETECTORS: readonly Detector[] = [
   singleDetector(
@@ -123,36 +128,15 @@ export const WARNING_DETECTORS: readonly Detector[] = [
     'warning',
     failedUnits,
   ),
-  instanceWarningDetector(
-    {
-      kind: 'stray-process',
-      title: 'Stray process',
-      condition: 'A port answers although the unit of its service is down.',
-    },
-    (instance, unit, cluster) =>
-      isDownForGood(unit) &&
-      isAfterStop(lastPassMs(instance, cluster), instance, unit, cluster) &&
-      `answers, but its unit ${hasFailed(unit) ? 'has failed' : 'is stopped'}: another process holds its port`,
-  ),
-  instanceWarningDetector(
-    {
-      kind: 'failing-starts',
-      title: 'Starts keep failing',
-      condition: 'A service answers, but its unit has failed to start several times.',
-    },
-    (_, unit) =>
-      isActivating(unit) &&
-      isInRestartLoop(unit) &&
-      'answers, but its unit has failed to start several times',
-  ),
-  instanceWarningDetector(
-    {
-      kind: 'unit-file-unusable',
-      title: 'Unit file unusable',
-      condition: 'A unit runs, but its file is missing, masked or invalid.',
-    },
-    (_, unit) => isUp(unit) && loadFault(unit)?.textWhileRunning,
-  ),
+  {
+    kind: 'unit-problem',
+    title: 'Unit has a problem',
+    condition:
+      'A service answers, but its unit is down or keeps failing to start, or its unit file is missing, masked or invalid.',
+    role: 'warning',
+    isPerInstance: true,
+    detect: unitProblems,
+  },
 ];
 
 /** Makes a detector whose notice is the first of the lines, followed by the number of the others. */

@@ -10,7 +10,6 @@ import type { DependencyOrder } from '../../model/topology/dependency-order.ts';
 import type { Service, ServiceName } from '../../model/topology.ts';
 import { hasFailedToStart, isFailing, isIdle, isStopping, wasKilled } from '../../model/unit-state.ts';
 import type { EvaluatedInstance } from './evaluate-instance.ts';
-import type { EvaluationInput } from './evaluation-input.ts';
 
 /** The verdicts so far: every dependency of a service is evaluated before it. */
 export type VerdictsSoFar = {
@@ -237,37 +236,3 @@ export const REJOIN_MS = 30_000;
 /** How long a service may take to notice that it can work again, ms. */
 export const rejoinMs = (service: Pick<Service, 'startMs'> | undefined): number =>
   REJOIN_MS + (service?.startMs ?? 0);
-
-/** The unavailable dependency that keeps the service from working; usually undefined. */
-const blockingDependencyOf = (
-  state: Pick<ServiceState, 'missingDependency' | 'blockedBy'>,
-): ServiceName | undefined => state.missingDependency ?? state.blockedBy?.service;
-
-/**
- * The dependency after whose outage the service is still recovering, and since when that dependency is back. If the
- * dependency itself recovers from another one, that root is returned. `current` holds what blocks the service now.
- */
-export const recoveryOf = (
-  service: Service,
-  current: Pick<ServiceState, 'missingDependency' | 'blockedBy'>,
-  { previous, nowMs }: Pick<EvaluationInput, 'previous' | 'nowMs'>,
-  isBack: (name: ServiceName) => boolean,
-): ServiceState['recovers'] => {
-  const previousState = previous?.services.get(service.name);
-  if (blockingDependencyOf(current) !== undefined || previousState === undefined) return undefined;
-  const previouslyMissing = blockingDependencyOf(previousState);
-  const ongoingRecovery = previouslyMissing === undefined ? previousState.recovers : undefined;
-  const rootDependency =
-    ongoingRecovery?.after ??
-    (previouslyMissing && (previous?.services.get(previouslyMissing)?.recovers?.after ?? previouslyMissing));
-  if (rootDependency === undefined) return undefined;
-  // The recovery period begins only when the dependency serves again, even if this service started earlier.
-  if (!isBack(rootDependency)) return { after: rootDependency };
-  const sinceMs = ongoingRecovery?.sinceMs ?? nowMs;
-  return nowMs - sinceMs < rejoinMs(service) ? { after: rootDependency, sinceMs } : undefined;
-};
-
-/** The dependency that has just returned, while the service is within its recovery period; else undefined. */
-export const recoversAfter = (
-  service: Pick<ServiceState, 'recovers'> | undefined,
-): ServiceName | undefined => (service?.recovers?.sinceMs === undefined ? undefined : service.recovers.after);

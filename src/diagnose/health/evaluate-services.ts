@@ -19,14 +19,7 @@ import type { ServiceName } from '../../model/topology.ts';
 import type { Service } from '../../model/topology-schema.ts';
 import { localFaultOfReason } from '../reasons/text.ts';
 import { withoutWorkingBackends } from './backends.ts';
-import {
-  blockerOf,
-  isServing,
-  needsLostQuorum,
-  recoveryOf,
-  unavailableDependencyOf,
-  type VerdictsSoFar,
-} from './blocked.ts';
+import { blockerOf, needsLostQuorum, unavailableDependencyOf, type VerdictsSoFar } from './blocked.ts';
 import { isNotServing } from './check-verdict.ts';
 import { withBootGrace } from './cluster-boot.ts';
 import type { EvaluatedInstance } from './evaluate-instance.ts';
@@ -179,9 +172,6 @@ const evaluateServiceAndMembers = (
   const verdict = uncappedVerdict === 'down' && isDispensable(input, service) ? 'degraded' : uncappedVerdict;
 
   const missingDependency = unavailableDependencyOf(dependencyOrder, verdict, serviceOf);
-  const recovers = recoveryOf(service, { missingDependency, blockedBy }, input, (name) =>
-    isServing(serviceOf(name)),
-  );
   const lastLeader = replicatesAsynchronously(service)
     ? (newestLeader(beforeDependencies)?.node ?? previousState?.lastLeader)
     : undefined;
@@ -192,7 +182,6 @@ const evaluateServiceAndMembers = (
     blockedBy,
     partlyBlockedBy,
     ...(missingDependency !== undefined && { missingDependency }),
-    ...(recovers && { recovers }),
     instances: servicePlacements.ids,
     quorum,
     ...(lastLeader !== undefined && { lastLeader }),

@@ -17,6 +17,7 @@ import {
 import { allHardDependencies, serviceByUnit } from '../../model/topology/graph.ts';
 import type { Service, ServiceName } from '../../model/topology.ts';
 import type { UnitTraffic } from '../../model/traffic.ts';
+import { unreachablePartnersOf } from '../health/diagnostics.ts';
 import { takesNoWrites } from '../health/host-faults.ts';
 import { verdictIgnoringSplit } from '../health/split.ts';
 import { type ServiceVerdicts, serviceImpactsOf } from './service-impact.ts';
@@ -53,6 +54,8 @@ const isRestSeenToWork = (cluster: ClusterHealth): boolean => {
     !silence &&
     failures.every(({ novelty }) => novelty !== 'new' && novelty !== 'suspected');
   return (
+    // A node that is cut off from its peers still takes requests, and cannot serve them.
+    suspectInstances(cluster).every((one) => unreachablePartnersOf(one, cluster).length === 0) &&
     unconfirmedFailures(cluster).every(
       ({ target }) => cluster.services.get(target.service)?.verdict === 'ok',
     ) &&

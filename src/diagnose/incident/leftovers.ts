@@ -3,8 +3,8 @@
  * and failing checks that outlast a fault. Pure.
  */
 
-import type { ClusterHealth } from '../../model/cluster.ts';
-import { type Finding, hasSubject, type Subject, subjectName } from '../../model/finding.ts';
+import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
+import { type Finding, hasSubject, instanceSubject, type Subject, subjectName } from '../../model/finding.ts';
 import type { Incident } from '../../model/incident.ts';
 import {
   explainedBy,
@@ -17,14 +17,19 @@ import {
   subjectStep,
   suspectInstances,
 } from '../../model/lookup.ts';
+import { hasFailed } from '../../model/unit-state.ts';
 import { detectorOf } from '../detectors/list.ts';
+import { logErrors, silentLog } from '../detectors/log-errors.ts';
+import { withInstances } from '../signals/delays.ts';
 import { withDependencies } from '../signals/dependencies.ts';
 import { failingRequests } from '../signals/requests.ts';
 
 /** A problem that began this long before the incident is a separate one, ms. */
 const EARLIER_MS = 60_000;
 /** A request that hung during the fault may still fail this long after the repair, ms. */
-const LATE_EFFECT_MS = 15_000;
+export const LATE_EFFECT_MS = 15_000;
+/** A log may show a fault this long before the console does, ms. */
+const DETECTION_MS = 5000;
 
 export const sharesSubject = (
   finding: Pick<Finding, 'subjects'>,
@@ -87,7 +92,9 @@ const isWorkingOrStarting = (subject: Subject, cluster: ClusterHealth): boolean 
   }
   if (subject.kind === 'service') return cluster.services.get(subject.service)?.verdict === 'ok';
   if (subject.kind === 'step') return isSshUp(cluster, subject.node) && !subjectStep(cluster, subject);
-  return ['ok', 'starting'].includes(instanceAt(cluster, subject)?.verdict ?? '');
+  const { verdict = '', unit } = instanceAt(cluster, subject) ?? {};
+  // Another program may answer at the port of a unit that has failed.
+  return ['ok', 'starting'].includes(verdict) && !(verdict === 'ok' && unit && hasFailed(unit));
 };
 
 /** Waits and errors are remembered for a while, and come and go with the traffic. Only the users show their end. */
@@ -139,6 +146,29 @@ export const isRepaired = (
   );
 };
 
+/**
+ * Whether the finding is about log lines that have ended with the repair. Rare errors are remembered for minutes, and
+ * the end of the lines that the fault has caused looks like a log that has stopped.
+ */
+export const hasEndedWithRepair = (
+  finding: Finding,
+  { beganMs, readyMs = 0 }: Incident,
+  cluster: ClusterHealth,
+): boolean => {
+  const isSubject = ({ instance }: { readonly instance: InstanceState }): boolean =>
+    hasSubject(finding, instanceSubject(instance));
+  // A flow that is older than the fault was the service's work, which may hang since the repair.
+  if (isSameKind(finding, silentLog))
+    return withInstances(cluster, cluster.facts.logErrors, ({ silences }) => silences)
+      .filter(isSubject)
+      .every(({ flowBeganMs = 0 }) => flowBeganMs >= beganMs - DETECTION_MS);
+  if (!isSameKind(finding, logErrors)) return false;
+  const patterns = withInstances(cluster, cluster.facts.logErrors, (facts) => facts.patterns).filter(
+    isSubject,
+  );
+  return patterns.length > 0 && patterns.every(({ lastMs }) => lastMs < readyMs + LATE_EFFECT_MS);
+};
+
 const beganWithIncident = (incident: Incident, finding: Finding, cluster: ClusterHealth): boolean => {
   const { phase, beganMs, cause, readyMs = 0, leftovers = [] } = incident;
   // Checks are never late, so one that fails after all had passed shows a new fault.
@@ -167,6 +197,7 @@ export const leftoversOf = (
     finding.causedBy.length > 0
       ? finding.causedBy.every(isLeftover)
       : ((isJustRepaired && finding.role === 'anomaly') || isWithinReach(incident, finding, cluster)) &&
-        beganWithIncident(incident, finding, cluster);
+        // An earlier outage may have had the same errors, which then seem to be older than this one.
+        (beganWithIncident(incident, finding, cluster) || hasEndedWithRepair(finding, incident, cluster));
   return findings.filter((finding) => finding.role !== 'notice' && mayFade(finding) && isLeftover(finding));
 };

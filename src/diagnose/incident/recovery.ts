@@ -9,6 +9,7 @@ import { formatClock } from '../../model/text/durations.ts';
 import { listNames, listNodes } from '../../model/text/name-lists.ts';
 import { serviceTitle } from '../../model/topology/graph.ts';
 import { detectorOf } from '../detectors/list.ts';
+import { firstCrashSentence } from '../detectors/recurring.ts';
 import { worst } from '../health/rollup.ts';
 import { frontTraffic, haveFailuresStopped } from '../signals/requests.ts';
 import { failsChecks, isFromRecentPast, isLimit } from './leftovers.ts';
@@ -26,6 +27,11 @@ const repairText = ({ cause }: Incident, cluster: ClusterHealth): string => {
     ? `${titles} ${cause.services.length === 1 ? 'has' : 'have'} been started`
     : `${titles} ${cause.services.length === 1 ? 'works' : 'work'} again`;
 };
+
+/** systemd's restart after a crash has repaired nothing, so the sentence about that crash stays. */
+const recoverySentence = (incident: Incident, cluster: ClusterHealth): string =>
+  firstCrashSentence(incident.cause.subjects, cluster) ??
+  `${repairText(incident, cluster)}, and the ${cluster.nodes.size === 1 ? 'host' : 'cluster'} is recovering.`;
 
 const hasRebooted = ({ cause, beganMs }: Incident, { facts }: ClusterHealth): boolean =>
   detectorOf(cause).isLostNode === true &&
@@ -61,7 +67,7 @@ const recoveryFinding = (
     role: isFault ? 'cause' : 'anomaly',
     verdict: worst(['ok', ...faults.flatMap(({ verdict }) => (verdict === 'blocked' ? [] : verdict))]),
     priority: isFault ? 'degraded' : 'anomaly',
-    summary: `${repairText(incident, cluster)}, and the ${cluster.nodes.size === 1 ? 'host' : 'cluster'} is recovering.`,
+    summary: recoverySentence(incident, cluster),
     why,
     detail: `${cause.where} · ${why}`,
     impact: isFault

@@ -5,35 +5,50 @@
 
 import { templateOf } from '../../logs/new-lines.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import { episodeIntervalMs, seriesQuietMs } from '../../model/fault-series.ts';
 import { type Finding, hasOnlyAnomaly } from '../../model/finding.ts';
+import { assessmentOf } from '../../model/lookup.ts';
 import { detectorOf } from '../detectors/list.ts';
 import { isWorse } from '../health/rollup.ts';
-import { isDefinite, strengthOf, strongestCause } from '../link/strength.ts';
+import { isDefinite, STRENGTH, strengthOf, strongestCause } from '../link/strength.ts';
 import { isSideIssue } from '../rank.ts';
+import { withDependencies } from '../signals/dependencies.ts';
 import { isSameKind } from './leftovers.ts';
 
 /**
- * How long a new sentence waits for a better one, ms. That depends on whether it only reports another sign of the
- * problem, rewords a known fault, or brings news: a better cause, or the end of one. A worse verdict waits one grade less.
+ * A new sentence is shown once it has stayed the same for this long, ms. That depends on whether it only reports
+ * another sign of the problem, rewords a known fault, or brings news: a better cause, or a worse verdict.
  */
-const SETTLE_MS = { sign: 10_000, wording: 6000, news: 2000 };
+const SETTLE_MS = { sign: 10_000, wording: 6000, news: 3000 };
+/** A sentence that keeps changing is shown after this many times as long. */
+const MAX_WAIT_FACTOR = 2;
+/** The first sentence of a problem stays for this long while the console looks for the cause, ms. */
+const OPENING_MS = 15_000;
+
+/** When the problem in the header began, and when the sentence of the latest evaluation got its wording, ms. */
+export type HeadlineTimes = { readonly beganMs: number; readonly wordedMs: number };
 
 /** An older anomaly is not the first sign of a fault that appears now, ms. */
 const FIRST_SIGN_MS = 30_000;
 
+const namesFault = ({ findings: [first] }: Cluster): boolean =>
+  first !== undefined && (isDefinite(first) || detectorOf(first).isBetweenEpisodes === true);
+
+const hasFault = ({ headline }: Cluster): boolean => ['down', 'degraded', 'late'].includes(headline.verdict);
+
+const isStarting = ({ headline }: Cluster): boolean => headline.verdict === 'starting';
+
+const isProblem = (cluster: Cluster): boolean =>
+  hasFault(cluster) || isStarting(cluster) || hasOnlyAnomaly(cluster.findings);
+
 /** Whether the sentence of `shown` could mislead beside the colour and the lines of `next`. */
 const hasOtherState = (shown: Cluster, next: Cluster): boolean => {
-  const hasFault = ({ headline }: Cluster): boolean => ['down', 'degraded'].includes(headline.verdict);
-  const isProblem = (cluster: Cluster): boolean => hasFault(cluster) || hasOnlyAnomaly(cluster.findings);
-  if (shown.headline.verdict === 'starting') return next.headline.verdict !== 'starting';
   // A console that has just discovered more services checks everything again.
   if (next.headline.verdict === 'unknown' && next.topology !== shown.topology) return !isProblem(shown);
-  if (next.inventory !== shown.inventory) return true;
   // Checks that have begun to fail leave the state unknown, until the node counts as lost.
   if (next.headline.verdict === 'unknown')
     return !shown.findings.slice(0, 1).some((one) => detectorOf(one).isUnconfirmed);
-  return hasFault(shown) ? !hasFault(next) : !(isProblem(shown) && isProblem(next));
+  // Signs fade one by one, but a sentence such as "X is down" must not outlast its colour.
+  return hasFault(shown) && namesFault(shown) ? !hasFault(next) : !(isProblem(shown) && isProblem(next));
 };
 
 const repairPhaseOf = ({ incident }: Cluster) =>
@@ -48,24 +63,33 @@ const hasBetterCause = (shown: Cluster, next: Cluster): boolean => {
   if (cause === undefined || !isDefinite(cause)) return false;
   const hasNewReason = cause.obstacle !== undefined && cause.obstacle !== shownCause?.obstacle;
   if (!shownCause || hasNewReason) return true;
-  return (
-    cause.id !== shownCause.id &&
-    (!isSameKind(cause, shownCause) || strengthOf(cause) > strengthOf(shownCause))
-  );
+  const gain = strengthOf(cause) - strengthOf(shownCause);
+  return gain > 0 || (gain === 0 && !isSameKind(cause, shownCause));
+};
+
+/** Whether a fault is known, or an alarm comes with a logged reason. */
+const isExplained = (cluster: Cluster): boolean =>
+  namesFault(cluster) || cluster.findings.slice(0, 1).some((one) => strengthOf(one) >= STRENGTH.loggedReason);
+
+/** Whether `next` shows the progress of a repair: a better verdict, a fault in fewer places, or only its symptoms. */
+const isReceding = (shown: Cluster, next: Cluster): boolean => {
+  const [shownCause, cause] = [shown, next].map(({ findings }) => strongestCause(findings));
+  const hasShrunk =
+    shownCause &&
+    cause &&
+    isSameKind(cause, shownCause) &&
+    cause.subjects.length < shownCause.subjects.length;
+  const hasImproved = isWorse(shown.headline.verdict, next.headline.verdict);
+  return hasShrunk || hasImproved || (namesFault(shown) && !namesFault(next));
 };
 
 const settleMsOf = (shown: Cluster, next: Cluster): number => {
-  // What changes while the verdict improves is the progress of a repair, and no better cause.
-  if (hasBetterCause(shown, next) && !isWorse(shown.headline.verdict, next.headline.verdict))
-    return SETTLE_MS.news;
-  const cause = strongestCause(next.findings);
-  const shownCause = strongestCause(shown.findings);
-  // "Fails repeatedly" also holds during each further episode.
-  if (cause?.recurrence && cause.id === shownCause?.id && detectorOf(shownCause).isBetweenEpisodes)
-    return seriesQuietMs(episodeIntervalMs(cause.recurrence));
+  if (repairPhaseOf(shown) !== repairPhaseOf(next)) return SETTLE_MS.wording;
+  if (isStarting(shown) !== isStarting(next)) return SETTLE_MS.news;
   const hasWorsened = isWorse(next.headline.verdict, shown.headline.verdict);
-  if (cause && isDefinite(cause)) return hasWorsened ? SETTLE_MS.news : SETTLE_MS.wording;
-  if (shownCause && isDefinite(shownCause)) return SETTLE_MS.news;
+  if (!hasWorsened && isReceding(shown, next)) return SETTLE_MS.sign;
+  if (hasBetterCause(shown, next) || (isExplained(next) && !isExplained(shown))) return SETTLE_MS.news;
+  if (namesFault(next)) return hasWorsened ? SETTLE_MS.news : SETTLE_MS.wording;
   return hasWorsened ? SETTLE_MS.wording : SETTLE_MS.sign;
 };
 
@@ -74,10 +98,21 @@ const overlaps = (one: Finding, other: Finding): boolean =>
     ? one.services.some((name) => other.services.includes(name))
     : one.nodes.some((name) => other.nodes.includes(name));
 
+/** Whether the first findings are about services of which one may call the other. */
+const mayBeRelated = (shown: Cluster, next: Cluster): boolean => {
+  const [one, other] = [shown.findings[0], next.findings[0]];
+  if (!one?.services.length || !other?.services.length) return true;
+  const calls = (caller: Finding, { services }: Finding): boolean =>
+    withDependencies(caller, assessmentOf(next)).some((name) => services.includes(name));
+  return calls(one, other) || calls(other, one);
+};
+
 /** Whether the sentences are about different problems, such as two separate faults. */
-const changesSubject = (shown: Cluster, next: Cluster): boolean => {
+const changesSubject = (shown: Cluster, next: Cluster, { beganMs }: HeadlineTimes): boolean => {
   const [shownCause, cause] = [shown, next].map(({ findings }) => strongestCause(findings));
-  if (shownCause && cause && isDefinite(shownCause) && isDefinite(cause)) return !overlaps(shownCause, cause);
+  // Faults that appear together are one event, such as the stop of a unit with those that require it.
+  if (shownCause && cause && isDefinite(shownCause) && isDefinite(cause))
+    return !overlaps(shownCause, cause) && next.atMs - beganMs >= SETTLE_MS.news;
   const [first] = shown.findings;
   if (
     first?.role === 'anomaly' &&
@@ -95,13 +130,52 @@ const hasSameWording = (shown: Cluster, next: Cluster): boolean =>
   shown.headline === next.headline ||
   templateOf(next.headline.sentence) === templateOf(shown.headline.sentence);
 
-/**
- * Whether the screen may keep the sentence of `shown` for a few seconds more, because `next` only describes the same
- * problem differently. The beginning of a problem, its end and news of a repair never wait.
- */
-export const canHeadlineWait = (shown: Cluster, next: Cluster): boolean =>
-  !hasOtherState(shown, next) &&
-  !hasSameWording(shown, next) &&
-  repairPhaseOf(next) === repairPhaseOf(shown) &&
-  !changesSubject(shown, next) &&
-  Math.abs(next.atMs - shown.atMs) < settleMsOf(shown, next);
+/** A recovery keeps its first sentence, whatever its colour. */
+const continuesRecovery = (shown: Cluster, next: Cluster): boolean =>
+  shown.incident?.beganMs === next.incident?.beganMs &&
+  [shown, next].every(({ findings: [first] }) => first && detectorOf(first).isRecovery);
+
+/** Whether the state of the repair has changed. A recovery may break off for a moment, unless a unit has gone down. */
+const hasRepairNews = (shown: Cluster, next: Cluster): boolean => {
+  if (repairPhaseOf(next) === repairPhaseOf(shown)) return false;
+  const cause = strongestCause(next.findings);
+  return (
+    repairPhaseOf(next) !== undefined || (cause !== undefined && detectorOf(cause).hasUnitsDown === true)
+  );
+};
+
+/** Whether `next` begins a problem, ends one, or reports its repair. That never waits. */
+const isUrgentChange = (shown: Cluster, next: Cluster, times: HeadlineTimes): boolean =>
+  hasOtherState(shown, next) || hasRepairNews(shown, next) || changesSubject(shown, next, times);
+
+/** Whether the sentence of `next`, which only describes the same problem differently, has not settled yet. */
+const isUnsettled = (shown: Cluster, next: Cluster, { beganMs, wordedMs }: HeadlineTimes): boolean => {
+  const isWithin = (sinceMs: number, ms: number): boolean => Math.abs(next.atMs - sinceMs) < ms;
+  const isFirstSign = !(namesFault(shown) || isStarting(shown) || repairPhaseOf(shown));
+  const awaitsCause = !isExplained(next) && !isStarting(next) && mayBeRelated(shown, next);
+  if (isWithin(beganMs, OPENING_MS) && isFirstSign && awaitsCause) return true;
+  const settleMs = settleMsOf(shown, next);
+  return isWithin(wordedMs, settleMs) && isWithin(shown.atMs, MAX_WAIT_FACTOR * settleMs);
+};
+
+export type SteadyHeadline = {
+  /** An earlier evaluation, whose sentence the header keeps until the new one has settled. */
+  readonly sentenceSource?: Cluster;
+  readonly headlineTimes?: HeadlineTimes;
+};
+
+/** Decides which sentence the header shows after the evaluation `next`, which follows `previous`. */
+export const steadyHeadline = (before: SteadyHeadline, previous: Cluster, next: Cluster): SteadyHeadline => {
+  const { sentenceSource: shown = previous, headlineTimes: times } = before;
+  const { atMs, headline, findings } = next;
+  // The state of a healthy cluster must not change with the time, so that it need not be rendered.
+  if (headline.verdict === 'ok' && !hasOnlyAnomaly(findings))
+    return { sentenceSource: undefined, headlineTimes: undefined };
+  if (times !== undefined && continuesRecovery(shown, next))
+    return { sentenceSource: hasSameWording(shown, next) ? undefined : shown, headlineTimes: times };
+  if (times === undefined || isUrgentChange(shown, next, times))
+    return { sentenceSource: undefined, headlineTimes: { beganMs: atMs, wordedMs: atMs } };
+  const headlineTimes = hasSameWording(previous, next) ? times : { ...times, wordedMs: atMs };
+  const keepsSentence = !hasSameWording(shown, next) && isUnsettled(shown, next, headlineTimes);
+  return { sentenceSource: keepsSentence ? shown : undefined, headlineTimes };
+};

@@ -16,6 +16,7 @@ import { headlineFor, isFault, isPeripheral } from '../rank.ts';
 import { failingRequests, haveFailuresStopped } from '../signals/requests.ts';
 import {
   failsChecks,
+  hasEndedWithRepair,
   isRepaired,
   isSameKind,
   isWithinReach,
@@ -25,7 +26,7 @@ import {
 } from './leftovers.ts';
 import { isPartOfStart, isStillHarmful, withRecovery } from './recovery.ts';
 
-/** A shorter fault is taken for a restart. Nobody has repaired anything, so what follows it is diagnosed at once, ms. */
+/** A shorter fault, unless it is a crash, is taken for a restart. That repairs nothing, so what follows is news, ms. */
 const RESTART_MS = 10_000;
 /** The effects of a fault get as long to fade as the fault has lasted, within these limits, ms. */
 const RECOVERY_MS = { least: 15_000, most: 45_000 };
@@ -35,6 +36,8 @@ const START_MS = 120_000;
 const UNRESOLVED_MS = 300_000;
 /** Errors and waits that are still reported this long after the repair are shown again, ms. */
 const MEMORY_MS = 60_000;
+/** Log lines that have ended with the repair are no longer reported this long after it, ms. */
+const FORGET_MS = 30_000;
 /** A fault that begins this long after the incident is news, however weak its evidence, ms. */
 const SPREAD_MS = 60_000;
 /** Workers that time out together empty their queue, so a stall has ended only after this time, ms. */
@@ -180,11 +183,14 @@ const phaseAfterRepair = (
     leftovers.every((one) => detectorOf(one).measuresUsers);
   if (elapsedMs >= MEMORY_MS && !areOnlyOldFailures) return undefined;
   const hasEffects = leftovers.some(({ priority }) => priority !== 'starting');
-  const isComingUp = phase === 'recovering' && !isOverdue && findings.some(isPartOfStart);
+  const isComingUp = phase !== 'closed' && !isOverdue && findings.some(isPartOfStart);
   const mayStallAgain =
     detectorOf(cause).delaysCallers && detectorOf(cause).isTransient && elapsedMs < RELAPSE_MS;
   return hasEffects || isComingUp || mayStallAgain ? 'recovering' : 'closed';
 };
+
+const isCrash = ({ subjects }: Incident['cause'], cluster: ClusterHealth): boolean =>
+  instancesAmong(cluster, subjects).some(({ unit }) => unit?.crashes !== undefined);
 
 /** Follows an incident after its repair; undefined if it is over, or another fault takes its place. */
 const followRecovery = (
@@ -195,9 +201,18 @@ const followRecovery = (
   const { beganMs, repairedMs = cluster.atMs } = previous;
   const repaired = { ...previous, repairedMs, readyMs: readyMsOf(previous, cluster) };
   const wasClockSetBack = cluster.atMs < repairedMs;
-  if (wasClockSetBack || repairedMs - beganMs < RESTART_MS || needsFurtherRepair(repaired, findings, cluster))
-    return undefined;
+  const wasRestart = repairedMs - beganMs < RESTART_MS && !isCrash(previous.cause, cluster);
+  if (wasClockSetBack || wasRestart || needsFurtherRepair(repaired, findings, cluster)) return undefined;
   const leftovers = leftoversOf(repaired, findings, cluster);
+  const haveLogsSettled =
+    cluster.atMs - repaired.readyMs >= FORGET_MS &&
+    leftovers.length > 0 &&
+    leftovers.every((one) => hasEndedWithRepair(one, repaired, cluster));
+  if (haveLogsSettled)
+    return {
+      incident: { ...repaired, phase: 'closed' },
+      findings: findings.filter((one) => !leftovers.includes(one)),
+    };
   const phase = phaseAfterRepair(repaired, findings, leftovers, cluster);
   if (phase === undefined) return undefined;
   const names = leftovers
@@ -210,25 +225,49 @@ const followRecovery = (
   };
 };
 
+/** Follows an incident whose cause is seen to be gone. */
+const afterRepair = (previous: Incident, ranked: readonly Finding[], cluster: ClusterHealth): Tracked => {
+  const recovery = followRecovery(previous, ranked, cluster);
+  if (recovery !== undefined && recovery.incident?.phase !== 'closed') return recovery;
+  const { findings = ranked, incident } = recovery ?? {};
+  const continued = recovery || previous.phase === 'closed' ? undefined : previous;
+  // A fault that is reported late must not end a recovery for good while its units are starting.
+  const interrupted =
+    previous.phase === 'recovering' && isStillStarting(previous, cluster) ? previous : undefined;
+  return { findings, incident: openIncident(continued, findings, cluster) ?? incident ?? interrupted };
+};
+
+/**
+ * Keeps an open incident whose cause is out of sight, as between the start of its unit and the next check. The symptoms
+ * of a known fault take its place only if they last.
+ */
+const withUnseenCause = (
+  previous: Incident,
+  next: Incident | undefined,
+  [first]: readonly Finding[],
+  { atMs }: ClusterHealth,
+): Incident => {
+  if (next === undefined) return previous;
+  const { role, isTransient } = detectorOf(previous.cause);
+  const { unseenMs = atMs } = previous;
+  const wasKnown = role === undefined && !isTransient && previous.cause.id !== next.cause.id;
+  const isFreshSymptom = first && !isDefinite(first) && Math.abs(atMs - unseenMs) < RECOVERY_MS.least;
+  return wasKnown && isFreshSymptom ? { ...previous, unseenMs } : next;
+};
+
 /** Returns the incident after this evaluation, and the findings as the operator is told them. `ranked` are all findings. */
 export const trackIncident = (
   previous: Incident | undefined,
   ranked: readonly Finding[],
   cluster: ClusterHealth,
 ): Tracked => {
-  if (previous !== undefined && isRepaired(previous, ranked, cluster)) {
-    const recovery = followRecovery(previous, ranked, cluster);
-    if (recovery !== undefined && recovery.incident?.phase !== 'closed') return recovery;
-    const continued = recovery || previous.phase === 'closed' ? undefined : previous;
-    return { findings: ranked, incident: openIncident(continued, ranked, cluster) ?? recovery?.incident };
-  }
+  if (previous !== undefined && isRepaired(previous, ranked, cluster))
+    return afterRepair(previous, ranked, cluster);
   const findings = previous?.phase === 'open' ? withCauseKept(previous, ranked, cluster) : ranked;
   const incident = openIncident(previous?.phase === 'closed' ? undefined : previous, findings, cluster);
-  // The cause may only be out of sight, as between the start of its unit and the next check.
   const isUndecided = previous?.phase === 'open' && findings.some(({ role }) => role !== 'notice');
-  if (!isUndecided) return { findings, incident };
-  const [first] = findings;
-  const isFreshSymptom = first && !isDefinite(first) && cluster.atMs - first.sinceMs < RECOVERY_MS.least;
-  const keepsCause = incident === undefined || (isFreshSymptom && detectorOf(previous.cause).hasUnitsDown);
-  return { findings, incident: keepsCause ? previous : incident };
+  return {
+    findings,
+    incident: isUndecided ? withUnseenCause(previous, incident, findings, cluster) : incident,
+  };
 };

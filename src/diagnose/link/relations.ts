@@ -40,7 +40,7 @@ const PORT = /(?:\w:|port )(\d{2,5})\b(?![:.]\d)/gu;
 const IPV4_ADDRESS = /^\d+(?:\.\d+){3}$/u;
 
 /** The names, ports and nodes that an error mentions. nginx's description of the client is left out. */
-export const mentionsIn = (error: NodeError, cluster: ClusterHealth) => {
+const mentionsIn = (error: NodeError, cluster: ClusterHealth) => {
   const message = messageOf(error.text).toLowerCase().split(', client: ')[0] ?? '';
   const ports = [...message.matchAll(PORT)].map(([, port]) => Number(port));
   const names = message.split(/[^\w.-]+/u).map((name) => name.replace(/\.sock(?:et)?$/u, ''));

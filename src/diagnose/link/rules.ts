@@ -14,9 +14,9 @@ import { isCausedByPeer } from '../../facts/health-response.ts';
 import { messageOf } from '../../logs/message.ts';
 import type { ClusterHealth, InstanceState, ServiceState } from '../../model/cluster.ts';
 import type { Basis } from '../../model/finding.ts';
-import { hasSubject, instanceSubject, nodeSubject, stepSubject, subjectName } from '../../model/finding.ts';
+import { instanceSubject, stepSubject, subjectName } from '../../model/finding.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import { instanceAt, isNodeUnreachable, isUnhealthy, membersOf, nodeAtAddress } from '../../model/lookup.ts';
+import { instanceAt, isNodeUnreachable, isUnhealthy, membersOf } from '../../model/lookup.ts';
 import { maintenanceFor } from '../../model/maintenance-windows.ts';
 import { sentenceList } from '../../model/text/phrases.ts';
 import { allHardDependencies } from '../../model/topology/graph.ts';
@@ -40,7 +40,6 @@ import {
   isRejectedByDependency,
   isTooEarly,
   isTooLate,
-  mentionsIn,
   namesInstance,
   relatedErrors,
 } from './relations.ts';
@@ -90,9 +89,6 @@ const detectionAt = (instance: InstanceState, { fallbackCauses, cluster }: Conte
         !detector.onlyDelays || !waitStates(cluster).has(instance) || isDelayed(instance, cluster),
     );
 
-const isDefinite = (detection: Detected | undefined): boolean =>
-  detection !== undefined && !detection.isUnexplained && !detection.mayBeEffect;
-
 /** Whether a cause of the vertex began at a fitting time. A limit is measured now, so it is never too old. */
 const hasPlausibleOnset = (vertex: Vertex, effectMs: number, { cluster, rootsOf }: Context): boolean =>
   rootsOf(vertex).some((root) => {
@@ -119,6 +115,10 @@ const typicalMember = (
 /** The boot step or the instance that a unit belongs to. */
 const vertexOfUnit = (unit: UnitName, node: NodeName, { cluster, steps }: Context): Vertex | undefined =>
   steps.find((one) => one.node === node && one.step.unit === unit) ?? instanceOfUnit(cluster, node, unit);
+
+/** A fault that would break even a sound instance, such as the loss of its node. */
+const overridingFault: LeadFinder<InstanceState> = (instance, { overridingCauses }) =>
+  leadsTo(overridingCauses.get(instance)?.[0]);
 
 /** The dependency that blocks the instance, or the boot step that it still needs. Both come with its verdict. */
 const unavailableDependency: LeadFinder<InstanceState> = ({ blockedBy, missingStep, node }, context) => {
@@ -170,23 +170,6 @@ const diskOfDependency: LeadFinder<InstanceState> = (
     return affectedMembers.filter((one) => one.node === node || one.raft === 'leader' || isEverywhere);
   });
   return leadsTo(dependency);
-};
-
-/** A fault of the instance itself that no dependency can have produced. */
-const definiteFault: LeadFinder<InstanceState> = (instance, context) => {
-  const detection = detectionAt(instance, context);
-  return isDefinite(detection) ? leadsTo(detection) : [];
-};
-
-/** A slow path on which the instance waits. Lost packets show only at their sender, so the peer may not report it. */
-const slowNetworkPath: LeadFinder<InstanceState> = (instance, context) => {
-  const { cluster } = context;
-  const paths = cluster.facts.waits.get(instance.node)?.slowPaths ?? [];
-  const hop = waitStates(cluster)
-    .get(instance)
-    ?.hops.find(({ wait }) => paths.some(({ host, port }) => host === wait.host && port === wait.port));
-  const to = detectionAt(instance, context);
-  return hop && to?.detector.isNetworkFault ? [{ to, evidence: hopsText([hop], cluster) }] : [];
 };
 
 /** The instances for which this one's connections are seen to wait. */
@@ -296,22 +279,6 @@ const serviceInLog: LeadFinder<InstanceState> = (instance, context) => {
   return [];
 };
 
-/** A lost node for which the instance waits, or which its errors name. The services there may never have been seen. */
-const lostPeer: LeadFinder<InstanceState> = (instance, context) => {
-  const { cluster, causes } = context;
-  const to = causes.find(({ detector }) => detector.isLostNode);
-  if (to === undefined || !mayBeHurtByDependency(instance, cluster)) return [];
-  const isLost = (node = ''): boolean => hasSubject(to, nodeSubject(node));
-  const hop = waitStates(cluster)
-    .get(instance)
-    ?.hops.find(({ wait }) => isLost(nodeAtAddress(cluster, wait.host, instance.node)));
-  if (hop !== undefined) return [{ to, evidence: hopsText([hop], cluster) }];
-  const error = relatedErrors(instance, cluster).find(
-    (one) => isAboutConnection(one) && mentionsIn(one, cluster).nodes.some(isLost),
-  );
-  return error ? [{ to, evidence: `${error.name} logs: ${messageOf(error.text)}` }] : [];
-};
-
 /** An error in the log. An instance that has a detection of its own quotes its errors there. */
 const errorInLog: LeadFinder<InstanceState> = (instance, context) => {
   const { cluster, causes } = context;
@@ -324,6 +291,27 @@ const errorInLog: LeadFinder<InstanceState> = (instance, context) => {
     causes.find(({ detector, services }) => detector.onlyQuotesLog && services?.includes(error.name)),
   );
 };
+
+const ownDetection: LeadFinder<InstanceState> = (instance, context) =>
+  leadsTo(detectionAt(instance, context));
+
+const typicalCulprit: LeadFinder<ServiceState> = ({ name }, context) =>
+  leadsTo(typicalMember(context.culpritsIn(name), context));
+
+const missingService: LeadFinder<ServiceState> = ({ missingDependency = '' }, { cluster }) =>
+  leadsTo(cluster.services.get(missingDependency));
+
+const groupFault: LeadFinder<ServiceState> = ({ name }, { causesBySubject }) =>
+  leadsTo(causesBySubject.get(name)?.[0]);
+
+const holdingUnit: LeadFinder<StepVertex> = ({ step, node }, context) =>
+  step.state === 'held' ? leadsTo(vertexOfUnit(step.by ?? '', node, context)) : [];
+
+const stepFault: LeadFinder<StepVertex> = ({ step, node }, { causesBySubject }) =>
+  leadsTo(causesBySubject.get(subjectName(stepSubject(step, node)))?.[0]);
+
+const instanceOfStep: LeadFinder<StepVertex> = ({ step: { service = '' }, node }, { cluster }) =>
+  leadsTo(instanceAt(cluster, { service, node }));
 
 /** For a symptom about a whole service: the members that are to blame, or else the service itself. */
 const failingMembers: LeadFinder<Detected> = ({ subjects: [subject] }, { cluster, culpritsIn }) => {
@@ -343,65 +331,47 @@ const failingMembers: LeadFinder<Detected> = ({ subjects: [subject] }, { cluster
 const servingInstances: LeadFinder<Detected> = ({ servedBy = [], sinceMs = 0 }, context) =>
   leadsTo(...servedBy.filter((one) => hasPlausibleOnset(one, sinceMs, context)));
 
+const entryPointFault: LeadFinder<Detected> = ({ entryPoint }, { causes }) =>
+  leadsTo(causes.find((one) => entryPoint && one.entryPoint === entryPoint));
+
 type RuleTable<Effect> = readonly (readonly [Basis, LeadFinder<Effect>])[];
 
 /**
  * In each table, the first rule that leads to a cause decides. For an instance, outside faults that would break even a
- * sound one come first, then its own definite fault, then observed waits and logged names, then inferences from the
- * topology. Its logged errors and its unexplained detection are the fallbacks.
+ * sound one come first, then observed waits and logged names, then inferences from the topology. Its logged errors and
+ * its own detection are the fallbacks.
  */
 const INSTANCE_RULES: RuleTable<InstanceState> = [
-  ['same-node', (instance, { overridingCauses }) => leadsTo(overridingCauses.get(instance)?.[0])],
+  ['same-node', overridingFault],
   ['dependency', unavailableDependency],
   ['same-group', failingPeer],
   ['same-group', missingQuorum],
   ['same-node', networkOfNode],
   ['dependency', diskOfDependency],
-  ['dependency', lostPeer],
-  ['direct', definiteFault],
-  ['observed-wait', slowNetworkPath],
   ['observed-wait', observedWaits],
   ['log-record', serviceInLog],
   ['dependency', slowDependency],
   ['dependency', failingDependency],
   ['log-record', errorInLog],
-  ['direct', (instance, context) => leadsTo(detectionAt(instance, context))],
+  ['direct', ownDetection],
 ];
 
 const SERVICE_RULES: RuleTable<ServiceState> = [
-  ['same-group', ({ name }, context) => leadsTo(typicalMember(context.culpritsIn(name), context))],
-  [
-    'dependency',
-    ({ missingDependency = '' }, { cluster }) => leadsTo(cluster.services.get(missingDependency)),
-  ],
-  ['direct', ({ name }, { causesBySubject }) => leadsTo(causesBySubject.get(name)?.[0])],
+  ['same-group', typicalCulprit],
+  ['dependency', missingService],
+  ['direct', groupFault],
 ];
 
 const STEP_RULES: RuleTable<StepVertex> = [
-  [
-    'dependency',
-    ({ step, node }, context) =>
-      step.state === 'held' ? leadsTo(vertexOfUnit(step.by ?? '', node, context)) : [],
-  ],
-  [
-    'direct',
-    ({ step, node }, { causesBySubject }) =>
-      leadsTo(causesBySubject.get(subjectName(stepSubject(step, node)))?.[0]),
-  ],
-  [
-    'dependency',
-    ({ step: { service = '' }, node }, { cluster }) => leadsTo(instanceAt(cluster, { service, node })),
-  ],
+  ['dependency', holdingUnit],
+  ['direct', stepFault],
+  ['dependency', instanceOfStep],
 ];
 
 const SYMPTOM_RULES: RuleTable<Detected> = [
   ['same-group', failingMembers],
   ['dependency', servingInstances],
-  [
-    'direct',
-    ({ entryPoint }, { causes }) =>
-      leadsTo(causes.find((one) => entryPoint && one.entryPoint === entryPoint)),
-  ],
+  ['direct', entryPointFault],
 ];
 
 /** The tables by the kind of effect that they explain. `npm run score -- --ablate` switches their rules off in turn. */

@@ -218,6 +218,14 @@ const runStartMs = ({ node, unit }: InstanceState, { facts, atMs }: ClusterHealt
   return atMs - ((snapshot && elapsedOnNode(snapshot, unit?.inactiveExitMs, atMs)) ?? Infinity);
 };
 
+/** The errors of running instances that were first logged while the console was watching, in the last `withinMs`. */
+export const newErrorPatterns = (cluster: ClusterHealth, withinMs = Infinity) => {
+  const sinceMs = Math.max(cluster.facts.startedAtMs + WATCHED_MS, cluster.atMs - withinMs);
+  return withInstances(cluster, cluster.facts.logErrors, ({ patterns }) =>
+    patterns?.filter(({ firstMs }) => firstMs >= sinceMs),
+  );
+};
+
 /**
  * The errors that were logged for the first time just as the failures began, the oldest first. One record is enough, as
  * after a rejected reload, so it must state a reason that is neither a peer's silence nor a client's input.
@@ -226,8 +234,7 @@ const errorsAtOnset = oncePerCluster((cluster): readonly NodeError[] => {
   const delays = delaysOf(cluster);
   if (!delays.some(({ isHarmful }) => isHarmful)) return [];
   const onsets = [...new Set(delays.map(({ sinceMs }) => sinceMs))];
-  return withInstances(cluster, cluster.facts.logErrors, ({ patterns }) => patterns)
-    .filter(({ firstMs }) => firstMs - cluster.facts.startedAtMs >= WATCHED_MS)
+  return newErrorPatterns(cluster)
     .filter(({ firstMs }) =>
       onsets.some((ms) => firstMs >= ms - AT_ONSET.beforeMs && firstMs <= ms + AT_ONSET.afterMs),
     )

@@ -28,7 +28,7 @@ export type Hop = {
 };
 
 /** A shorter wait does not explain an error, and may be ordinary work, ms. */
-export const SEVERE_WAIT_MS = 2000;
+const SEVERE_WAIT_MS = 2000;
 /** A request that was open for this long before the slowness began is a long poll, ms. */
 const LONG_POLL_MS = 120_000;
 /** The costly signals are read on at most this many nodes for each service. */
@@ -48,7 +48,7 @@ export const runsContainers = ({ facts }: ClusterHealth, { node, unit }: Instanc
   facts.programs.get(node)?.some((one) => one.container && one.unit === unit?.unit) === true;
 
 /** All waits by their instance. Replication and the proxy before a container's port are no calls to another service. */
-const observedHops = oncePerCluster((cluster) => {
+export const observedHops = oncePerCluster((cluster) => {
   const hops = withInstances(cluster, cluster.facts.waits, ({ waits }) => waits).flatMap(
     ({ instance: from, ...wait }): Hop | [] => {
       const node = nodeAtAddress(cluster, wait.host, from.node);

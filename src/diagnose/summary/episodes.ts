@@ -11,31 +11,16 @@ import type { FaultSeries } from '../../model/fault-series.ts';
 import { AFTER_BOOT_GRACE_MS, hasSeriesEnded } from '../../model/fault-series.ts';
 import type { Finding } from '../../model/finding.ts';
 import { causeId } from '../../model/finding.ts';
-import { membersOf, oncePerCluster } from '../../model/lookup.ts';
+import { membersOf } from '../../model/lookup.ts';
 import { allHardDependencies, dependenciesOf } from '../../model/topology/graph.ts';
-import { elapsedOnNode, hasFailed, isTriggeredOneshot } from '../../model/unit-state.ts';
 import { detectorOf } from '../detectors/list.ts';
 import { isSignOf } from '../link/recurrence.ts';
+import { lastStarts } from '../signals/starts.ts';
 
 /** A shorter pause does not end an episode, ms. */
 const MIN_PAUSE_MS = 5000;
 /** A failure this soon after a start belongs to that start, ms. */
 const AFTER_START_MS = 15_000;
-
-/** When somebody last started each service, by our clock. */
-export const lastStarts = oncePerCluster(({ instances, facts, atMs }) => {
-  const starts = new Map<string, number>();
-  for (const { service, node, unit } of instances.values()) {
-    const snapshot = facts.units.get(node);
-    if (!snapshot || !unit?.inactiveExitMs || unit.crashes !== undefined || isTriggeredOneshot(unit))
-      continue;
-    // The series of crashes ends when systemd gives up, but the last start was still an automatic one.
-    if (hasFailed(unit) && unit.restarts) continue;
-    const agoMs = elapsedOnNode(snapshot, unit.inactiveExitMs, atMs) ?? Infinity;
-    starts.set(service, Math.max(starts.get(service) ?? 0, atMs - agoMs));
-  }
-  return starts;
-});
 
 /**
  * True if a node of the series has booted, or one of its services or their dependencies was started. That either

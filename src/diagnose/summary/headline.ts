@@ -16,6 +16,7 @@ import type { Service } from '../../model/topology.ts';
 import { blindSpotSentence } from '../blind-spots.ts';
 import { detectorOf } from '../detectors/list.ts';
 import { watchedServices } from '../detectors/progress.ts';
+import { firstCrashSentence, recurringSentence, worksBetweenEpisodes } from '../detectors/recurring.ts';
 import { STRENGTH, strengthOf } from '../link/strength.ts';
 import { isFault } from '../rank.ts';
 import { causeText } from '../reasons/cause-text.ts';
@@ -160,14 +161,27 @@ const lineWithoutLinkedCause = (
   return { cause: top.role === 'warning' ? nextFinding?.summary : top.detail };
 };
 
-/** A lost quorum is too grave to give up the headline, so the nodes whose loss has caused it are named before it. */
-const faultSentence = (
-  { summary, priority, causedBy: [cause, ...otherCauses] }: Finding,
-  { nodes }: ClusterHealth,
-): string =>
-  priority === 'quorum-lost' && cause && otherCauses.length === 0 && strengthOf(cause) === STRENGTH.lostNode
-    ? `${nodesPhrase(cause.nodes, nodes.size)} ${cause.nodes.length === 1 ? 'is' : 'are'} unreachable. ${summary}`
+/** The sentence about a unit that crashes and is restarted, which is the same while it is down and in between. */
+const crashSentence = (cause: Finding, cluster: ClusterHealth): string | undefined => {
+  const { recurrence, obstacle, subjects } = cause;
+  if (!detectorOf(cause).hasUnitsDown || obstacle !== undefined) return undefined;
+  if (recurrence === undefined) return firstCrashSentence(subjects, cluster);
+  return worksBetweenEpisodes(cause, cluster) && !cause.isRestartSeries
+    ? recurringSentence(cause)
+    : undefined;
+};
+
+/** The sentence of the first finding, unless its only cause says more. */
+const faultSentence = (top: Finding, cluster: ClusterHealth): string => {
+  const { summary, priority } = top;
+  const [cause, ...otherCauses] = causesOf(top);
+  if (cause === undefined || otherCauses.length > 0 || priority === 'split-brain') return summary;
+  if (priority !== 'quorum-lost') return crashSentence(cause, cluster) ?? summary;
+  // A lost quorum is too grave to give up the headline, so the nodes whose loss has caused it are named before it.
+  return cause !== top && strengthOf(cause) === STRENGTH.lostNode
+    ? `${nodesPhrase(cause.nodes, cluster.nodes.size)} ${cause.nodes.length === 1 ? 'is' : 'are'} unreachable. ${summary}`
     : summary;
+};
 
 /** The texts of the headline. `findings` are ranked, and `causes` have the most likely root first. */
 export const headlineTexts = (

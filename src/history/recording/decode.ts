@@ -123,12 +123,13 @@ const decodeFacts = (
 
 /** Rebuilds a `Cluster` with only the fields that `evaluateCluster` reads from the previous evaluation. */
 const clusterFromMemory = (
-  { instances, services, nodes, series, incident }: EvaluationMemory,
+  { instances, services, nodes, series, incident, dismissedSigns }: EvaluationMemory,
   emptyCluster: Cluster,
 ): Cluster => ({
   ...emptyCluster,
   ...(series && { series }),
   incident,
+  dismissedSigns,
   instances: new Map(
     instances.map((stored) => [
       stored.id,

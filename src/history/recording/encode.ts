@@ -75,7 +75,7 @@ const instanceMemory = (state: InstanceState, before: InstanceMemory | undefined
 
 const serviceMemory = (state: ServiceState) => ({
   ...pick(state, 'name', 'verdict', 'sinceMs', 'quorum', 'lastLeader'),
-  ...pick(state, 'primaries', 'lastRuns', 'placed', 'missingDependency', 'blockedBy', 'recovers'),
+  ...pick(state, 'primaries', 'lastRuns', 'placed', 'missingDependency', 'blockedBy'),
 });
 
 const nodeMemory = (state: NodeState) => ({
@@ -86,7 +86,7 @@ const nodeMemory = (state: NodeState) => ({
 /** Picks the fields of an evaluation that the next evaluation reads. */
 const memoryOf = (
   { instances, services, nodes }: ClusterHealth,
-  { series, incident }: Cluster,
+  { series, incident, dismissedSigns }: Cluster,
   before: readonly InstanceMemory[] = [],
 ) =>
   ({
@@ -95,6 +95,7 @@ const memoryOf = (
     nodes: [...nodes.values()].map(nodeMemory),
     series,
     incident,
+    dismissedSigns,
   }) satisfies Record<keyof EvaluationMemory, unknown>;
 
 const EVENTS_KEPT = 100;

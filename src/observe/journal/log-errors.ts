@@ -3,7 +3,8 @@
  * collector reads the service's older log once, which shows whether it is new. observe/files/ reads log files.
  */
 
-import { MAX_EPISODE_MS, type Span } from '../../analyse/episodes.ts';
+import { NEW_NORMAL_MS } from '../../analyse/baseline.ts';
+import type { Span } from '../../analyse/episodes.ts';
 import { journalsWithoutPast } from '../../analyse/log-errors.ts';
 import { skewMsOf, wallReading } from '../../logs/align-clocks.ts';
 import type { LogLine, LogObservation, NodeUnits, WallReading } from '../../model/observation.ts';
@@ -22,14 +23,14 @@ import { withUserManagers } from './journalctl.ts';
 const RECENT_QUERY = { withinMs: 180_000, lines: 300 };
 const SAMPLE_LINES = 1000;
 /** The past of a unit that logs much is read in samples, which end this long ago, ms. */
-const SAMPLE_AGES_MS = [0, 15_000, 120_000, 900_000, 4 * 3_600_000, MAX_EPISODE_MS];
+const SAMPLE_AGES_MS = [0, 15_000, 120_000, 900_000, 4 * 3_600_000, NEW_NORMAL_MS.error];
 /** A unit counts as quiet for this long before its first line, if the journal goes back that far. */
 const QUIET_MS = 600_000;
 const RETRY_MS = 60_000;
 /** Smaller changes of the node's clock offset are ignored, because they would make every result a new one. */
 const SKEW_TOLERANCE_MS = 1000;
 /** A query for any line of systemd, which shows that the journal reaches back to a certain time. */
-const ANY_SYSTEM_LINE = { withinMs: 30 * MAX_EPISODE_MS, lines: 1, matches: ['_PID=1'] };
+const ANY_SYSTEM_LINE = { withinMs: 30 * NEW_NORMAL_MS.error, lines: 1, matches: ['_PID=1'] };
 const NO_RESPONSE = { why: 'journalctl did not answer', remedy: 'plasmatop retries automatically' };
 const FLOOD = { why: 'lines come too fast to read all', remedy: 'find the unit that floods the journal' };
 
@@ -42,7 +43,7 @@ const readHistory = async (query: Query, units: readonly UnitName[], nowMs: numb
   for (const ageMs of SAMPLE_AGES_MS) {
     const oldestMs = lines[0]?.atMs;
     const untilMs = oldestMs && Math.min(oldestMs - 1, nowMs - ageMs);
-    const records = await query({ units, withinMs: 7 * MAX_EPISODE_MS, untilMs, lines: SAMPLE_LINES });
+    const records = await query({ units, withinMs: 7 * NEW_NORMAL_MS.error, untilMs, lines: SAMPLE_LINES });
     if (records === undefined) return undefined;
     if (oldestMs && untilMs) unread.push({ fromMs: untilMs, toMs: oldestMs });
     const sample = entriesOf(records, new Set(units)).map(({ line }) => line);

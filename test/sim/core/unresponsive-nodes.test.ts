@@ -36,6 +36,7 @@ type Responder = (target: CheckTarget, atMs: number) => ProbeResult | undefined;
 
 const INTERVAL_MS = 2000;
 const STEP_MS = 100;
+const FIRST_FAILURE = expect.stringMatching(/^A check of \w+ has failed on node0\d\.$/u);
 const FIRST_FAILURES = 'The checks of several services have begun to fail.';
 
 /** Runs each check at its own time within the interval. A timeout is known 1.5 s after its poll. */
@@ -90,6 +91,7 @@ describe('a network failure', () => {
     const { headlines, states } = pollFor(healthyCluster(), 12_000, unreachable);
     expect(headlines).toEqual([
       healthySentence(9, 3),
+      FIRST_FAILURE,
       FIRST_FAILURES,
       expect.stringMatching(/^No answer from .*\. Trying again\.$/u),
       expect.stringMatching(/^No answer from .*\. Trying again\.$/u),
@@ -153,7 +155,11 @@ describe('a network failure', () => {
     const { headlines } = pollFor(healthyCluster(), 12_000, (target, atMs) =>
       target.instance === 'iam@node02' ? unreachable(target, atMs) : undefined,
     );
-    expect(headlines).toEqual([healthySentence(9, 3), downSentence('IAM', 'node02', 'timeout')]);
+    expect(headlines).toEqual([
+      healthySentence(9, 3),
+      'A check of IAM has failed on node02.',
+      downSentence('IAM', 'node02', 'timeout'),
+    ]);
   });
 });
 

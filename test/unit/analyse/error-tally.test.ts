@@ -119,6 +119,7 @@ test.each([
   ['a client without a name', repeatedLines('connect from unknown[10.0.0.1]', MINUTE)],
   ['an empty field', repeatedLines('{"level":"info","msg":"ok","error":""}', MINUTE)],
   ['housekeeping', repeatedLines('level=info msg="deleted 12 expired sessions"', MINUTE)],
+  ['a count of no expired keys', repeatedLines('Done loading, keys loaded: 64, keys expired: 0.', MINUTE)],
   ['a count of no errors', repeatedLines('batch done: 0 errors, failed=0', MINUTE)],
   [
     'a client that asks for a missing page',

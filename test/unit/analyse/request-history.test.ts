@@ -303,6 +303,13 @@ it('a p95 that has grown 24 times is reported for as long as it lasts, although 
   expect(tails).toEqual([undefined, 25, 25, undefined]);
 });
 
+it('the share of errors leaves out an outage that has ended, even if its beginning was not seen', () => {
+  expect(trafficAfter([6, FAILING_CHECKOUT], [2, NORMAL_TRAFFIC])).toMatchObject({
+    failures: [],
+    errorShare: 0,
+  });
+});
+
 it('the share of errors leaves out an outage that has ended', () => {
   expect(trafficAfter(HEALTHY_MINUTE, [6, FAILING_CHECKOUT], [2, NORMAL_TRAFFIC])).toMatchObject({
     failures: [],

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { baselineOf, whyGateIsClosed } from '../../../src/act/rollout/health-gate.ts';
 import { NO_ALERTS, nextAlert } from '../../../src/commands/console/alerts.ts';
-import { canHeadlineWait } from '../../../src/diagnose/incident/steady-headline.ts';
+import { type SteadyHeadline, steadyHeadline } from '../../../src/diagnose/incident/steady-headline.ts';
 import { trackIncident } from '../../../src/diagnose/incident/track.ts';
 import { nextSteps } from '../../../src/diagnose/next-steps.ts';
 import { verdictSentence } from '../../../src/diagnose/summary/headline.ts';
@@ -10,9 +10,12 @@ import { diffEvents } from '../../../src/history/events.ts';
 import { splitIntoIncidents } from '../../../src/history/incident/incident-times.ts';
 import type { Cluster, Verdict } from '../../../src/model/cluster.ts';
 import { subjectName } from '../../../src/model/finding.ts';
+import type { UnitFacts } from '../../../src/model/observation.ts';
+import type { UnitTraffic } from '../../../src/model/traffic.ts';
 import { headerState } from '../../../src/state/progress-banner.ts';
 import type { AppState } from '../../../src/state/state.ts';
-import { requestFailure, siteWorldWith, trafficOn } from './web-site.ts';
+import { healthySite as healthy, pagesFail, pollSite as poll, sentenceOf } from './site-course.ts';
+import { requestFailure, trafficOn } from './web-site.ts';
 import {
   afterPolls,
   type CheckResponder,
@@ -26,34 +29,9 @@ import {
   worldWithNodes,
 } from './world.ts';
 
-const pagesFail: CheckResponder = ({ service }, atMs) =>
-  service === 'web' ? failingProbe(atMs, 'timeout') : undefined;
-
-/** Polls every two seconds. The units in `stopped` are inactive and refuse connections. */
-const poll = (
-  start: World,
-  seconds: number,
-  stopped: readonly string[],
-  responder?: CheckResponder,
-): World => {
-  const units = ['database', 'pooler', 'app', 'web', 'proxy'].map((name) =>
-    makeUnit(name, stopped.includes(name) ? { active: 'inactive', sub: 'dead' } : {}),
-  );
-  let world = start;
-  for (let elapsed = 0; elapsed < seconds; elapsed += 2) {
-    for (const node of ['node01', 'node02']) world = withSnapshot(world, node, units);
-    world = afterPolls(world, 1, (target, atMs) =>
-      stopped.includes(target.service) ? failingProbe(atMs, 'refused') : responder?.(target, atMs),
-    );
-  }
-  return world;
-};
-
-const healthy = poll(siteWorldWith([]), 120, []);
 const outage = poll(healthy, 60, ['database'], pagesFail);
 const repaired = poll(outage, 6, [], pagesFail);
 const RECOVERING = 'database has been started, and the cluster is recovering.';
-const sentenceOf = (world: World): string => evaluateWorld(world).headline.sentence;
 
 describe('after the repair', () => {
   it('pages that still fail keep the header red, but yield no new cause or advice', () => {
@@ -163,18 +141,65 @@ describe('the sentence in the header', () => {
   const inactive = [makeUnit('app', { active: 'inactive', sub: 'dead' })];
   const one = evaluateWorld(withSnapshot(healthy, 'node01', inactive));
   const both = evaluateWorld(poll(healthy, 4, ['app']));
-  const waitsFor = (ms: number, shown: Cluster, next: Cluster) =>
-    canHeadlineWait(shown, { ...next, atMs: shown.atMs + ms });
+  /** The sentences that the header shows for these evaluations, each of which comes so many ms after a healthy one. */
+  const sentencesFor = (...evaluations: readonly (readonly [ms: number, cluster: Cluster])[]): string[] => {
+    let previous = evaluateWorld(healthy);
+    const startMs = previous.atMs;
+    let state: SteadyHeadline = steadyHeadline({}, previous, previous);
+    return evaluations.map(([ms, cluster]) => {
+      const next = { ...cluster, atMs: startMs + ms };
+      state = steadyHeadline(state, previous, next);
+      previous = next;
+      return (state.sentenceSource ?? next).headline.sentence;
+    });
+  };
+  /** Whether the sentence of `shown` is still there when `next` has lasted for `ms`. */
+  const waitsFor = (ms: number, shown: Cluster, next: Cluster): boolean =>
+    sentencesFor([0, shown], [0, next], [ms, next]).at(-1) === shown.headline.sentence;
+  const early = evaluateWorld(poll(healthy, 2, [], pagesFail));
 
-  it('waits for two seconds with a fault that gets worse, and for six with one that shrinks', () => {
-    expect([1900, 2000].map((ms) => waitsFor(ms, one, both))).toEqual([true, false]);
-    expect([5900, 6000].map((ms) => waitsFor(ms, both, one))).toEqual([true, false]);
+  it('waits for three seconds with a fault that gets worse, and for ten with one that shrinks', () => {
+    expect([2900, 3000].map((ms) => waitsFor(ms, one, both))).toEqual([true, false]);
+    expect([9900, 10_000].map((ms) => waitsFor(ms, both, one))).toEqual([true, false]);
   });
 
-  it('never waits with a first fault, a separate one, a repair or the end', () => {
+  it('skips a wording that does not last, but shows a restless one in the end', () => {
+    const reworded = (sentence: string): Cluster => ({ ...both, headline: { ...both.headline, sentence } });
+    const first = one.headline.sentence;
+    expect(
+      sentencesFor(
+        [0, one],
+        [1000, reworded('A')],
+        [3500, reworded('B')],
+        [5500, reworded('C')],
+        [6000, reworded('D')],
+      ),
+    ).toEqual([first, first, first, first, 'D']);
+  });
+
+  it('keeps the first sign for 15 seconds against a mere symptom, and for three against a fault', () => {
+    const symptom = evaluateWorld(poll(healthy, 8, [], pagesFail));
+    expect([14_900, 15_000].map((ms) => waitsFor(ms, early, symptom))).toEqual([true, false]);
+    expect([2900, 3000].map((ms) => waitsFor(ms, early, both))).toEqual([true, false]);
+  });
+
+  it('does not keep the first sign of an unrelated service', () => {
+    const unrelated = {
+      ...early,
+      findings: early.findings.map((finding) => ({ ...finding, services: ['mail'] })),
+    };
+    expect(waitsFor(6000, unrelated, evaluateWorld(poll(healthy, 8, [], pagesFail)))).toBe(false);
+  });
+
+  it('keeps the first sentence of a recovery', () => {
+    const recovering = evaluateWorld(repaired);
+    const later: Cluster = { ...recovering, headline: { verdict: 'degraded', sentence: 'It works again.' } };
+    expect(waitsFor(60_000, recovering, later)).toBe(true);
+  });
+
+  it('never waits with a first fault, a repair or the end', () => {
     const changes = [
       [healthy, outage],
-      [poll(healthy, 4, ['app']), outage],
       [outage, repaired],
       [outage, healthy],
     ] as const;
@@ -182,8 +207,14 @@ describe('the sentence in the header', () => {
       expect(waitsFor(0, evaluateWorld(shown), evaluateWorld(next))).toBe(false);
   });
 
+  it('waits with a fault of another service only if both appear together', () => {
+    const other = evaluateWorld(outage);
+    expect([1000, 5000].map((ms) => sentencesFor([0, both], [ms, other]).at(-1))).toEqual(
+      [both, other].map(({ headline }) => headline.sentence),
+    );
+  });
+
   it('waits with an unknown state after the first failed checks, but not after a fault', () => {
-    const early = evaluateWorld(poll(healthy, 2, [], pagesFail));
     const unknown: Cluster = {
       ...early,
       findings: [],
@@ -202,17 +233,6 @@ describe('the sentence in the header', () => {
 });
 
 describe('checks that have not failed often enough to count', () => {
-  const oneTimesOut: CheckResponder = (target, atMs) =>
-    target.node === 'node01' ? pagesFail(target, atMs) : undefined;
-
-  it('replace "healthy" without an alarm, unless only one poll has failed', () => {
-    expect(sentenceOf(poll(healthy, 2, [], oneTimesOut))).toMatch(/healthy/u);
-    expect(evaluateWorld(poll(healthy, 2, [], pagesFail)).headline).toMatchObject({
-      verdict: 'ok',
-      sentence: 'The checks of web have begun to fail.',
-    });
-  });
-
   it('take the headline from a failed unit, which keeps its colour and remains the subject of a notification', () => {
     const host = { atMs: healthy.nowMs, fileSystems: [], failedUnits: ['backup.service'] };
     const cluster = evaluateWorld(
@@ -256,11 +276,120 @@ it('the report keeps a repair that has not helped in its incident, although the 
 });
 
 it('a rollout does not go on past new failures that a recovery sums up', () => {
-  const before = evaluateWorld(poll(healthy, 60, ['database']));
   const cluster = evaluateWorld(repaired);
-  const baseline = {
-    ...baselineOf(cluster),
-    knownProblems: new Set(before.causes[0]?.subjects.map(subjectName)),
+  const gateWith = (...knownProblems: readonly string[]) =>
+    whyGateIsClosed(
+      { ...baselineOf(cluster), knownProblems: new Set(knownProblems) },
+      cluster,
+      0,
+      new Set(),
+      [],
+    );
+  const { subjects = [], explains = [] } = cluster.causes[0] ?? {};
+  const repairedNames = [...subjects.map(subjectName), ...cluster.warnings.map(({ id }) => id)];
+  expect(gateWith(...repairedNames)).toMatch(/which is a new problem/u);
+  expect(gateWith(...repairedNames, ...explains) ?? '').not.toMatch(/new problem/u);
+});
+
+it('"No user impact" is withheld until the access logs have been read since the fault, and show no failure', () => {
+  const refuses: CheckResponder = ({ instance }, atMs) =>
+    instance === 'iam@node03' ? failingProbe(atMs, 'refused') : undefined;
+  const world = afterPolls(afterPolls(worldWithNodes(3), 3), 5, refuses);
+  const usersWith = (traffic: Partial<UnitTraffic>) =>
+    evaluateWorld(
+      withObservations(world, [
+        { kind: 'connection', node: 'node01', connection: { state: 'up', sinceMs: START_MS } },
+        trafficOn('node01', { unit: 'iam.service', atMs: world.nowMs, ...traffic }),
+      ]),
+    ).headline.users;
+  expect(usersWith({})).toMatch(/^No user impact/u);
+  expect(usersWith({ atMs: START_MS })).not.toMatch(/No user impact/u);
+  expect(usersWith({ failures: [requestFailure({ novelty: 'suspected' })] })).not.toMatch(/No user impact/u);
+});
+
+it('errors that have ended with the repair are no longer reported half a minute later, unlike those that go on', () => {
+  const sentenceWith = (lastMs: number, sinceMs = outage.nowMs - 50_000): string => {
+    const error = { unit: 'pooler.service', text: 'error: connection reset' };
+    const errors = [{ ...error, priority: 3, isNew: true, perMinute: 4, sinceMs }];
+    const patterns = [{ ...error, count: 4, firstMs: sinceMs, lastMs }];
+    const world = withObservations(outage, [
+      { kind: 'logErrors', node: 'node01', response: { errors, patterns } },
+    ]);
+    return sentenceOf(poll(world, 70, []));
   };
-  expect(whyGateIsClosed(baseline, cluster, 0, new Set(), [])).toMatch(/which is a new problem/u);
+  expect(sentenceWith(outage.nowMs)).toMatch(/are healthy/u);
+  expect(sentenceWith(outage.nowMs, outage.nowMs - 170_000)).toMatch(/are healthy/u);
+  expect(sentenceWith(outage.nowMs + 60_000)).toBe('pooler logs new errors on node01.');
+});
+
+it('a log that stops at the repair is reported, unless its lines began with the fault', () => {
+  const sentenceWith = (flowBeganMs: number): string => {
+    const { invocation } = makeUnit('pooler');
+    const silences = [{ unit: 'pooler.service', invocation, sinceMs: outage.nowMs, flowBeganMs }];
+    const world = withObservations(outage, [
+      { kind: 'logErrors', node: 'node01', response: { errors: [], silences } },
+    ]);
+    return sentenceOf(poll(world, 70, []));
+  };
+  expect(sentenceWith(START_MS)).toMatch(/^pooler on node01 has logged nothing/u);
+  expect(sentenceWith(healthy.nowMs + 3000)).toMatch(/are healthy/u);
+});
+
+describe('a crash that systemd restarts', () => {
+  const UPTIME_MS = 900_000;
+  const withPooler = (world: World, state: Partial<UnitFacts>, monotonicMs: number): World => {
+    const units = ['database', 'pooler', 'app', 'web', 'proxy'].map((name) =>
+      makeUnit(name, name === 'pooler' ? state : {}),
+    );
+    return afterPolls(withSnapshot(world, 'node01', units, monotonicMs), 2, (target, atMs) =>
+      state.active && target.instance === 'pooler@node01' ? failingProbe(atMs, 'refused') : undefined,
+    );
+  };
+  const crash = (world: World, restarts: number, atMs: number): World => {
+    const end = {
+      result: 'exit-code',
+      exitCode: 1,
+      stateChangeMs: atMs,
+      activeExitMs: atMs,
+      inactiveEnterMs: atMs,
+    };
+    return withPooler(
+      world,
+      { ...end, active: 'activating', sub: 'auto-restart', restarts, invocation: `run${restarts}` },
+      atMs,
+    );
+  };
+  const restart = (world: World, restarts: number, atMs: number): World =>
+    withPooler(
+      world,
+      { restarts, invocation: `run${restarts}`, inactiveExitMs: atMs, activeEnterMs: atMs },
+      atMs,
+    );
+
+  it('has one sentence while the unit is down and afterwards, and another from the second crash on', () => {
+    const down = crash(
+      withPooler(healthy, { restarts: 0, invocation: 'run0' }, UPTIME_MS - 4000),
+      0,
+      UPTIME_MS,
+    );
+    const back = restart(down, 1, UPTIME_MS + 4000);
+    const downAgain = crash(back, 1, UPTIME_MS + 8000);
+    const backAgain = restart(downAgain, 2, UPTIME_MS + 12_000);
+    expect([down, back, downAgain, backAgain].map(sentenceOf)).toEqual([
+      ...Array(2).fill('pooler has just crashed on node01.'),
+      ...Array(2).fill('pooler on node01 fails repeatedly: keeps crashing, exit 1.'),
+    ]);
+  });
+});
+
+it('a failed unit is not repaired because another program answers at its port', () => {
+  const failed = [makeUnit('pooler', { active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 1 })];
+  const withFailedPooler = (world: World, isRefused: boolean): World =>
+    afterPolls(withSnapshot(world, 'node01', failed), 6, ({ instance }, atMs) =>
+      isRefused && instance === 'pooler@node01' ? failingProbe(atMs, 'refused') : undefined,
+    );
+  const { incident } = evaluateWorld(
+    withFailedPooler(withFailedPooler(withFailedPooler(healthy, true), true), false),
+  );
+  expect(incident?.repairedMs).toBeUndefined();
 });

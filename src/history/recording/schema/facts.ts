@@ -81,6 +81,7 @@ const incidentSchema = z.object({
   beganMs: number,
   cause: z.object({ ...causeFields, id: z.string(), where: z.string() }),
   affected: z.array(z.string()),
+  unseenMs: optionalNumber,
   repairedMs: optionalNumber,
   readyMs: optionalNumber,
   leftovers: z.array(z.string()).optional(),
@@ -92,6 +93,7 @@ const verdictFields = { verdict: verdictSchema, sinceMs: number };
 export const memorySchema = z.object({
   series: z.array(seriesSchema).optional(),
   incident: incidentSchema.optional(),
+  dismissedSigns: z.record(z.string(), z.number()).optional(),
   instances: z.array(
     z.object({
       ...verdictFields,
@@ -118,7 +120,6 @@ export const memorySchema = z.object({
       placed: managedPlacementSchema.optional(),
       missingDependency: z.string().optional(),
       blockedBy: blockerSchema.optional(),
-      recovers: z.object({ after: z.string(), sinceMs: optionalNumber }).optional(),
     }),
   ),
   nodes: z.array(

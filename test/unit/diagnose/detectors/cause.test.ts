@@ -234,25 +234,25 @@ describe('an endpoint that answers while its unit is stopped', () => {
       monotonicMs,
     );
 
-  test('an endpoint that responds while its unit is stopped gets a stray-process warning, and the instance is degraded', () => {
+  test('an endpoint that responds while its unit is stopped gets a warning, and the instance is degraded', () => {
     const state = evaluateWorld(withFiberlbStoppedAt(healthyWorld(), 900_000, NODE_CLOCK_MS));
     expect(state.warnings).toMatchObject([
-      { kind: 'stray-process', subjects: [parseSubject('fiberlb@node02')] },
+      { kind: 'unit-problem', subjects: [parseSubject('fiberlb@node02')] },
     ]);
     expect([state.verdict, state.headline.verdict]).toEqual(['ok', 'degraded']);
     expect(state.instances.get('fiberlb@node02')?.verdict).toBe('degraded');
   });
 
   test.each(['auto-restart', 'start'])(
-    'an endpoint that responds while its unit keeps failing to start gets a failing-starts warning (%s)',
+    'an endpoint that responds while its unit keeps failing to start gets a warning (%s)',
     (sub) => {
       const looping = makeUnit('fiberlb', { active: 'activating', sub, restarts: 4 });
       const state = evaluateWorld(withSnapshot(healthyWorld(), 'node02', [looping]));
-      expect(state.warnings).toMatchObject([{ kind: 'failing-starts' }]);
+      expect(state.warnings).toMatchObject([{ kind: 'unit-problem' }]);
     },
   );
 
-  test('a stopped unit gets a stray-process warning for a response received after the stop, but not for a response from before', () => {
+  test('a stopped unit gets a warning for a response received after the stop, but not for a response from before', () => {
     const before = withSnapshot(healthyWorld(), 'node02', [makeUnit('fiberlb')], NODE_CLOCK_MS);
     const stopped = withFiberlbStoppedAt(
       { ...before, nowMs: before.nowMs + 1000 },
@@ -260,7 +260,7 @@ describe('an endpoint that answers while its unit is stopped', () => {
       NODE_CLOCK_MS + 1000,
     );
     expect(evaluateWorld(stopped).warnings).toEqual([]);
-    expect(evaluateWorld(afterPoll(stopped)).warnings).toMatchObject([{ kind: 'stray-process' }]);
+    expect(evaluateWorld(afterPoll(stopped)).warnings).toMatchObject([{ kind: 'unit-problem' }]);
   });
 });
 

@@ -104,6 +104,18 @@ test('reports a network partition when node01 gets no answer from node02 on one 
   ]);
 });
 
+test('reports no partition while the node has just stopped answering the console, too', () => {
+  const unanswered = [{ host: addressOf('node02'), port: 6379, isHostSilent: true }] as const;
+  const kindsWith = (failure: 'timeout' | 'refused') => {
+    const world = afterPolls(runningShop(), 1, ({ node }, atMs) =>
+      node === 'node02' ? failingProbe(atMs, failure) : undefined,
+    );
+    return evaluateWorld(withProcessStats(world, { node01: { unanswered } })).causes.map(({ kind }) => kind);
+  };
+  expect(kindsWith('refused')).toContain('network-partition');
+  expect(kindsWith('timeout')).not.toContain('network-partition');
+});
+
 test('reports a failing client as a symptom of the server that does not answer its connections', () => {
   const haproxyFailsOnNode01: CheckResponder = (target, atMs) =>
     target.node === 'node01' ? haproxyWithoutServer(target, atMs) : undefined;

@@ -307,7 +307,7 @@ describe('the headline during start-up', () => {
     expect(evaluateWorld(world).headline).toEqual({
       causeLabel: 'cause',
       verdict: 'starting',
-      sentence: 'Cluster is starting: 24 of 27 instances ready.',
+      sentence: 'K8sHost is starting on all 3 nodes: 24 of 27 instances ready.',
       cause: 'k8shost on node01 · 0:04 of about 0:15',
     });
   });

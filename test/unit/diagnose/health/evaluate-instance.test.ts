@@ -233,7 +233,7 @@ describe('an instance with unhealthy responses', () => {
       const once = afterPoll(healthyWorld(), onlyFor(PLASMAVMC, makeResult));
       expect(instanceState(once, PLASMAVMC)).toMatchObject({ verdict: 'ok' });
       expect(reasonText(instanceState(once, PLASMAVMC).reason)).toBe(reason);
-      expect(problemsOf(evaluateWorld(once))).toEqual([]);
+      expect(problemsOf(evaluateWorld(once))).toMatchObject([{ priority: 'anomaly' }]);
       // The next good answer clears it, and a second wrong answer counts.
       expect(instanceState(afterPoll(once), PLASMAVMC).reason).toBeUndefined();
       expect(instanceState(afterPoll(once, onlyFor(PLASMAVMC, makeResult)), PLASMAVMC).verdict).toBe(

@@ -205,7 +205,7 @@ test('a running unit whose file and program were both removed has a warning, and
     unit: { load: 'not-found' },
     manifest: { ...programWithHash(), isProgramMissing: true },
   });
-  expect(cluster.warnings).toMatchObject([{ kind: 'unit-file-unusable' }]);
+  expect(cluster.warnings).toMatchObject([{ kind: 'unit-problem' }]);
   expect(cluster.headline.verdict).toBe('degraded');
 });
 

@@ -86,7 +86,7 @@ test.each(['broken', 'removed', 'masked'])(
     expect(evaluateWorld(world)).toMatchObject({
       verdict: 'ok',
       headline: { verdict: 'degraded' },
-      warnings: [{ kind: 'unit-file-unusable', services: [name] }],
+      warnings: [{ kind: 'unit-problem', services: [name] }],
     });
     expect(planRestartOf(world, name).refusals).toHaveLength(1);
   },

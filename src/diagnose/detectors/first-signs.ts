@@ -1,0 +1,148 @@
+/**
+ * Detects the first sign of a possible fault: one failed check, one error that is new, or one unusual wait. The other
+ * detectors need several readings, and the cluster must not be called healthy in the meantime. A sign proves nothing,
+ * so it is an anomaly, and `incident/first-signs.ts` drops it beside any other problem.
+ */
+
+import { ACCESS_STATUS, isAboutRequest } from '../../logs/error-line.ts';
+import type { CheckFacts, ClusterHealth, InstanceState } from '../../model/cluster.ts';
+import { groupsOf } from '../../model/collections.ts';
+import { instanceSubject } from '../../model/finding.ts';
+import { membersOf, unconfirmedFailures } from '../../model/lookup.ts';
+import { maintenanceFor } from '../../model/maintenance-windows.ts';
+import { listNames } from '../../model/text/name-lists.ts';
+import { isSystemOrJob, serviceByName, serviceTitle } from '../../model/topology/graph.ts';
+import { hasBaseline, withInstances } from '../signals/delays.ts';
+import { newErrorPatterns } from '../signals/log-errors.ts';
+import { lastStarts } from '../signals/starts.ts';
+import { awaitedPeerText, hopsText, localBackends, observedHops } from '../signals/waits.ts';
+import type { Detection, Detector } from './detector.ts';
+
+/** A sign that no other detector has confirmed within this time is dismissed, ms. */
+const SIGN_MS = 15_000;
+/** The errors and waits that a restart causes have ended this long after it, ms. */
+const AFTER_START_MS = 3000;
+const LONG_WAIT_MS = 1000;
+
+/** The variant of several related failures, which are too unlikely to be ignored on a noisy cluster. */
+export const RELATED_CHECKS = 'checks';
+
+type Sign = Detection & { readonly variant: string; readonly sinceMs: number };
+
+const isWatchedService = (instance: InstanceState, cluster: ClusterHealth): boolean =>
+  instance.verdict === 'ok' &&
+  !isSystemOrJob(serviceByName(cluster.topology, instance.service)) &&
+  !maintenanceFor(cluster, instanceSubject(instance));
+
+/** Whether something that was seen from `firstMs` to `lastMs` has just begun, and has outlasted the latest restart. */
+const isNews = (firstMs: number, lastMs: number, cluster: ClusterHealth): boolean =>
+  cluster.atMs - firstMs < SIGN_MS &&
+  [...lastStarts(cluster)].every(
+    ([name, startMs]) =>
+      lastMs > startMs + AFTER_START_MS || isSystemOrJob(serviceByName(cluster.topology, name)),
+  );
+
+const titleOf = ({ service }: Pick<InstanceState, 'service'>, { topology }: ClusterHealth): string =>
+  serviceTitle(topology, service);
+
+/** Single packets get lost all the time. Failures are related if they share a node, or hit most members of a service. */
+const relatedFailures = (checks: readonly CheckFacts[], cluster: ClusterHealth): readonly CheckFacts[] => {
+  const ofNodes = groupsOf(checks, ({ target }) => target.node).filter(
+    (group) => group.length > 1 || group[0].failuresInRow > 1,
+  );
+  const ofServices = groupsOf(checks, ({ target }) => target.service).filter(
+    (group) => group.length > Math.max(1, membersOf(cluster, group[0].target.service).length / 2),
+  );
+  return [...ofNodes, ...ofServices].flat();
+};
+
+const failedChecks = (cluster: ClusterHealth): readonly Sign[] => {
+  const allChecks = unconfirmedFailures(cluster);
+  const relatedChecks = relatedFailures(allChecks, cluster);
+  // Every restart refuses a check, and systemd reports it a moment later.
+  const isRefused = ({ last }: CheckFacts): boolean => last?.ok === false && last.failure.kind === 'refused';
+  const checks = relatedChecks.length > 0 ? relatedChecks : allChecks.filter((check) => !isRefused(check));
+  if (checks.length === 0) return [];
+  const instances = new Set(checks.flatMap(({ target }) => cluster.instances.get(target.instance) ?? []));
+  const titles = [...new Set(checks.map(({ target }) => titleOf(target, cluster)))];
+  const location = titles.length > 1 ? 'several services' : titles[0];
+  const sign = {
+    subjects: [...instances].map(instanceSubject),
+    variant: relatedChecks.length > 0 ? RELATED_CHECKS : 'check',
+    summary:
+      checks.length === 1 && relatedChecks.length === 0
+        ? `A check of ${location} has failed on ${checks[0]?.target.node}.`
+        : `The checks of ${location} have begun to fail.`,
+    detail: `checking again: ${listNames([...instances].map(({ id }) => id))}`,
+    sinceMs: Math.min(...checks.map(({ firstFailure }) => firstFailure?.atMs ?? cluster.atMs)),
+  };
+  return [sign];
+};
+
+/** A visitor chooses parts of a line about a request, so such a line counts only with a server error, and is not quoted. */
+const newErrors = (cluster: ClusterHealth): readonly Sign[] =>
+  newErrorPatterns(cluster, SIGN_MS)
+    .filter(
+      ({ instance, firstMs, lastMs }) =>
+        isWatchedService(instance, cluster) && isNews(firstMs, lastMs, cluster),
+    )
+    .flatMap(({ instance, text, firstMs, isDefinite }): Sign | [] => {
+      const sign = { subjects: [instanceSubject(instance)], sinceMs: firstMs };
+      const title = titleOf(instance, cluster);
+      if (ACCESS_STATUS.test(text))
+        return { ...sign, variant: 'request', summary: `${title} logs failed requests on ${instance.node}.` };
+      if (!isDefinite || isAboutRequest(text)) return [];
+      return {
+        ...sign,
+        variant: 'error',
+        summary: `${title} logs new errors on ${instance.node}.`,
+        detail: text,
+      };
+    });
+
+/** The new long waits. Of a chain of them, only the last counts, because the time is lost at its end. */
+const unusualWaits = (cluster: ClusterHealth): readonly Sign[] => {
+  const hops = [...observedHops(cluster).values()]
+    .flat()
+    .filter(({ from }) => isWatchedService(from, cluster) && hasBaseline(cluster, from))
+    .filter(({ wait }) => wait.isConnecting || (wait.waitMs ?? 0) >= LONG_WAIT_MS)
+    // The clients of a coordination service keep a watch open.
+    .filter(({ to, wait }) => wait.isConnecting || !cluster.services.get(to?.service ?? '')?.quorum)
+    .filter(({ wait }) => isNews(wait.sinceMs ?? 0, wait.lastMs ?? 0, cluster));
+  const waitsItself = (instance: InstanceState): boolean =>
+    hops.some(({ from }) => from === instance || localBackends(instance, cluster).includes(from));
+  const lastHops = hops.filter(({ to }) => to === undefined || !waitsItself(to));
+  return (lastHops.length > 0 ? lastHops : hops).map((hop) => ({
+    subjects: [instanceSubject(hop.to ?? hop.from)],
+    variant: 'wait',
+    summary: `${titleOf(hop.from, cluster)} is waiting for ${awaitedPeerText(hop, cluster)}.`,
+    detail: hopsText([hop], cluster),
+    sinceMs: hop.wait.sinceMs ?? 0,
+  }));
+};
+
+const abandonedRequests = (cluster: ClusterHealth): readonly Sign[] =>
+  withInstances(cluster, cluster.facts.waits, ({ abandoned }) => abandoned)
+    .filter(({ instance }) => isWatchedService(instance, cluster) && hasBaseline(cluster, instance))
+    .filter(({ sinceMs }) => isNews(sinceMs, sinceMs, cluster))
+    .map(({ instance, port, sinceMs }) => ({
+      subjects: [instanceSubject(instance)],
+      variant: 'wait',
+      summary: `${titleOf(instance, cluster)} on ${instance.node} leaves requests unanswered.`,
+      detail: `a client of port ${port} has given up without an answer`,
+      sinceMs,
+    }));
+
+export const firstSigns: Detector = {
+  kind: 'first-sign',
+  title: 'First sign of a fault',
+  condition:
+    'A check has failed, a service has logged an error for the first time, or a connection waits unusually long, and that is not yet known to last.',
+  role: 'anomaly',
+  isUnconfirmed: true,
+  detect: (cluster) =>
+    [failedChecks, newErrors, unusualWaits, abandonedRequests]
+      .flatMap((signsOf) => signsOf(cluster))
+      .toSorted((one, other) => one.sinceMs - other.sinceMs)
+      .map((sign) => ({ ...sign, impact: 'It is not known yet whether that lasts.' })),
+};
