@@ -3,6 +3,7 @@
 import { DETECTORS } from '../../src/diagnose/detectors/list.ts';
 import { RULE_TABLES } from '../../src/diagnose/link/rules.ts';
 import { plural } from '../../src/model/text/phrases.ts';
+import { isSetAside } from './files.ts';
 import type { Trace } from './format.ts';
 import { regressionsOf } from './report.ts';
 import { type Score, scoreOf, secondsOf } from './score.ts';
@@ -13,19 +14,15 @@ type Find = (...args: unknown[]) => readonly unknown[];
 type Part = { readonly name: string; readonly holder: object; readonly key: string | number };
 
 const PARTS: readonly Part[] = [
-  ...DETECTORS.filter(({ isRecovery }) => !isRecovery).map((holder) => ({
-    name: `detector ${holder.kind}`,
-    holder,
-    key: 'detect',
-  })),
-  ...Object.entries(RULE_TABLES).flatMap(([effect, table]) =>
-    table.map((holder, at) => ({
-      name: `${effect} rule ${at + 1} (${holder[1].name || holder[0]})`,
-      holder,
-      key: 1,
-    })),
+  // A recovery is no result of its detector's function.
+  ...DETECTORS.flatMap((holder) => (holder.isRecovery ? [] : { name: holder.kind, holder, key: 'detect' })),
+  ...Object.values(RULE_TABLES).flatMap((table) =>
+    table.map((holder) => ({ name: holder[1].name, holder, key: 1 })),
   ),
 ];
+
+/** The kinds of the detectors, and the names of the rules' functions. */
+export const PART_NAMES = PARTS.map(({ name }) => name);
 
 /** Scores the trace with the functions of these parts replaced, and then restores them. */
 const scoreWith = (
@@ -53,24 +50,41 @@ const observe = (trace: Trace) => {
   return { score, activeParts };
 };
 
-/** Yields one line for each part: first for those that a trace needs, as they are found, and then for all others. */
-export function* ablate(names: readonly string[], read: (name: string) => Trace): Generator<string> {
+/** Returns how the trace gets worse without the part; undefined if it does not. */
+const lossWithout = (part: Part, name: string, trace: Trace, ordinary: Score): string | undefined =>
+  regressionsOf({ name, score: scoreWith(trace, [part], () => () => []) }, ordinary)[0];
+
+export type Ablation = { readonly part: string; readonly isNeeded: boolean; readonly text: string };
+
+/**
+ * Looks for a trace that needs each of these parts. Yields those that are needed as they are found, and then all
+ * others.
+ */
+export function* ablate(
+  partNames: readonly string[],
+  traceNames: readonly string[],
+  read: (name: string) => Trace,
+): Generator<Ablation> {
   /** For each part that no trace has needed so far, the number of traces in which it was active. */
-  const undecided = new Map(PARTS.map((part) => [part, 0]));
-  for (const name of names) {
+  const undecided = new Map(PARTS.flatMap((part) => (partNames.includes(part.name) ? [[part, 0]] : [])));
+  for (const name of traceNames) {
+    if (undecided.size === 0) return;
     const trace = read(name);
     const ordinary = observe(trace);
     for (const [part, count] of [...undecided].filter(([one]) => ordinary.activeParts.has(one))) {
-      const score = scoreWith(trace, [part], () => () => []);
-      const [regression] = regressionsOf({ name, score }, ordinary.score);
+      const loss = lossWithout(part, name, trace, ordinary.score);
       undecided.set(part, count + 1);
-      if (regression === undefined) continue;
+      if (loss === undefined) continue;
       undecided.delete(part);
-      yield `${part.name} is needed by ${regression}`;
+      yield {
+        part: part.name,
+        isNeeded: true,
+        text: `${part.name} is needed by ${isSetAside(name) ? name : loss}`,
+      };
     }
   }
-  for (const [{ name }, count] of undecided)
-    yield count === 0
-      ? `${name} is active in no trace.`
-      : `${name} is active in ${plural(count, 'trace')}, but needed by none.`;
+  for (const [{ name }, count] of undecided) {
+    const activity = count === 0 ? 'in no trace' : `in ${plural(count, 'trace')}, but needed by none`;
+    yield { part: name, isNeeded: false, text: `${name} is active ${activity}.` };
+  }
 }

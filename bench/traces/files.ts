@@ -10,6 +10,7 @@ import { FIGURES, type Score } from './score.ts';
 
 const TRACES_FOLDER = join(import.meta.dirname, '../../test/fixtures/traces');
 const SCORES_FILE = join(TRACES_FOLDER, 'scores.tsv');
+const NEEDS_FILE = join(TRACES_FOLDER, 'needs.tsv');
 const SUFFIX = '.jsonl.br';
 
 /** Readings repeat at distances of many kilobytes, which only a large window reaches. */
@@ -41,11 +42,16 @@ export const writeTrace = (name: string, truth: Truth, text: string): void => {
 
 export type Scores = ReadonlyMap<string, Score>;
 
-export const readAcceptedScores = (): Scores => {
-  const [, ...rows] = readFileSync(SCORES_FILE, 'utf8')
+/** The rows of a table, without its titles. */
+const readRows = (path: string): readonly string[][] =>
+  readFileSync(path, 'utf8')
     .trim()
     .split('\n')
+    .slice(1)
     .map((line) => line.split('\t'));
+
+export const readAcceptedScores = (): Scores => {
+  const rows = readRows(SCORES_FILE);
   return new Map(
     rows.map(([name = '', ...cells]) => [
       name,
@@ -60,3 +66,9 @@ export const writeAcceptedScores = (scores: Scores): void => {
   );
   writeFileSync(SCORES_FILE, [['trace', ...FIGURES].join('\t'), ...rows.toSorted(), ''].join('\n'));
 };
+
+/** For each detector and link rule, the name of a trace that needs it, or a sentence on why there is none. */
+export const readNeeds = (): ReadonlyMap<string, string> =>
+  new Map(readRows(NEEDS_FILE).map(([part = '', need = '']) => [part, need]));
+
+export const isSentence = (need: string): boolean => need.endsWith('.');

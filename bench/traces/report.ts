@@ -10,6 +10,8 @@ const TITLES = {
   untilRightCause: 'time to cause',
   headlines: 'headlines',
   tooMild: 'too mild',
+  unexplained: 'unexplained',
+  extraCauses: 'extra causes',
 };
 const NAME_COLUMNS = 48;
 const CELL_COLUMNS = 15;

@@ -1,7 +1,15 @@
 /** `npm run score`: replays the traces, and fails if one has become worse. See README.md in this folder. */
-import { ablate } from './ablate.ts';
+import { ablate, PART_NAMES } from './ablate.ts';
 import { readArguments, refuse } from './command-line.ts';
-import { isSetAside, readAcceptedScores, readTrace, traceNames, writeAcceptedScores } from './files.ts';
+import {
+  isSentence,
+  isSetAside,
+  readAcceptedScores,
+  readNeeds,
+  readTrace,
+  traceNames,
+  writeAcceptedScores,
+} from './files.ts';
 import { type Result, regressionsOf, storyLines, sumRow, TITLE_ROW, totalRows } from './report.ts';
 import { scoreOf, secondsOf } from './score.ts';
 
@@ -64,7 +72,27 @@ const scoreAndCompare = (): void => {
   }
 };
 
-if (flags.has('ablate')) {
-  const chosenNames = names.length > 0 ? names : storedNames.filter((name) => !isSetAside(name));
-  for (const line of ablate(chosenNames, readOrRefuse)) console.log(line);
-} else scoreAndCompare();
+/** Tries the trace that needs.tsv names for each part, and then all traces for the parts that are left. */
+const checkNeeds = (): void => {
+  const needs = readNeeds();
+  const parts = PART_NAMES.filter((part) => !isSentence(needs.get(part) ?? ''));
+  const doubtfulParts: string[] = [];
+  for (const [name, group] of Map.groupBy(parts, (part) => needs.get(part) ?? ''))
+    for (const { part, isNeeded, text } of ablate(
+      group,
+      storedNames.includes(name) ? [name] : [],
+      readOrRefuse,
+    ))
+      if (isNeeded) console.log(text);
+      else doubtfulParts.push(part);
+  if (doubtfulParts.length === 0) return;
+  process.exitCode = 1;
+  console.error(
+    `\nCorrect needs.tsv for these parts, or delete them: ${doubtfulParts.join(', ')}. Searching all traces …`,
+  );
+  for (const { text } of ablate(doubtfulParts, storedNames, readOrRefuse)) console.error(text);
+};
+
+if (!flags.has('ablate')) scoreAndCompare();
+else if (names.length === 0) checkNeeds();
+else for (const { text } of ablate(PART_NAMES, names, readOrRefuse)) console.log(text);

@@ -24,6 +24,8 @@ export const FIGURES = [
   'untilRightCause',
   'headlines',
   'tooMild',
+  'unexplained',
+  'extraCauses',
 ] as const;
 /** All figures but `headlines` are seconds. Lower is better. */
 export type Score = Readonly<Record<(typeof FIGURES)[number], number>>;
@@ -39,6 +41,10 @@ export type Second = {
   readonly isFalseCalm: boolean;
   readonly isFalseAlarm: boolean;
   readonly isTooMild: boolean;
+  /** The line with the label `cause` quotes the decisive evidence or, if none is defined, names a true place. */
+  readonly isExplained: boolean;
+  /** The header lists a further problem that is neither true nor a distraction. */
+  readonly hasExtraCause: boolean;
   readonly cause: 'right' | 'wrong' | 'none';
 };
 
@@ -79,6 +85,23 @@ const leadingFinding = ({ headline, findings }: Cluster): Finding | undefined =>
 const alarmingFinding = (cluster: Cluster): Finding | undefined =>
   leadingFinding({ ...cluster, findings: cluster.findings.filter(({ role }) => role !== 'anomaly') });
 
+const quotes = ({ summary, why, log, impact }: Finding, evidence: string): boolean =>
+  new RegExp(evidence, 'i').test([`${summary} ${impact ?? ''}`, why, log].join('\n'));
+
+const isExplained = (cluster: Cluster, { causes, evidence }: Truth): boolean => {
+  const finding = leadingFinding(cluster);
+  if (finding === undefined || cluster.headline.causeLabel !== 'cause') return false;
+  return evidence === undefined ? isAbout(finding, causes, cluster) : quotes(finding, evidence);
+};
+
+const hasExtraCause = (cluster: Cluster, { causes, distractions }: Truth): boolean =>
+  cluster.causes.some(
+    (cause) =>
+      cluster.headline.causes?.slice(1).some(({ id }) => id === cause.id) &&
+      !isAbout(cause, causes, cluster) &&
+      !isDistraction(cause, distractions, cluster),
+  );
+
 const judgeCause = (
   cluster: Cluster,
   { causes, distractions, evidence }: Truth,
@@ -89,10 +112,7 @@ const judgeCause = (
     return 'none';
   const { causeLabel } = cluster.headline;
   if (causeLabel === 'also' && finding !== cluster.findings[0]) return 'none';
-  const { summary, why, log, impact } = finding;
-  const quotesEvidence =
-    evidence !== undefined &&
-    new RegExp(evidence, 'i').test([`${summary} ${impact ?? ''}`, why, log].join('\n'));
+  const quotesEvidence = evidence !== undefined && quotes(finding, evidence);
   if (isAbout(finding, causes, cluster) || quotesEvidence) return 'right';
   const isBlamed = causeLabel === 'cause' || causeLabel === 'suspect';
   return isBlamed && (userFails || !isDistraction(finding, distractions, cluster)) ? 'wrong' : 'none';
@@ -130,6 +150,8 @@ export const judge = (
       unjustifiedVerdicts(timeline, atMs).includes(headline.verdict) &&
       !isDistraction(alarmingFinding(cluster), truth.distractions, cluster),
     isTooMild: userFails && isOutageAt(timeline, atMs) && ['ok', 'degraded'].includes(headline.verdict),
+    isExplained: isExplained(cluster, truth),
+    hasExtraCause: hasFaultBegun && hasExtraCause(cluster, truth),
     cause: hasFaultBegun ? judgeCause(cluster, truth, userFails) : 'none',
   };
 };
@@ -169,5 +191,7 @@ export const scoreOf = (seconds: readonly Second[], { event, repair }: Timeline)
     untilRightCause: firstRight < 0 ? duringFault.length : firstRight,
     headlines: countHeadlines(seconds, fromMs),
     tooMild: seconds.filter(({ isTooMild }) => isTooMild).length,
+    unexplained: duringFault.filter((second) => !second.isExplained).length,
+    extraCauses: seconds.filter((second) => second.hasExtraCause).length,
   };
 };

@@ -70,6 +70,8 @@ describe('the score', () => {
       wrongCause: 6,
       untilRightCause: 10,
       tooMild: 10,
+      unexplained: 10,
+      extraCauses: 0,
       headlines: 2,
     });
   });
@@ -81,6 +83,23 @@ describe('the score', () => {
     [':node01', 'wrong'],
   ])('judges a failed db on node01 against the place %s as %s', (place, expected) => {
     expect(judge(dbFails, 20_000, { truth: { ...truth, causes: [place] }, timeline }).cause).toBe(expected);
+  });
+
+  it('counts a cause as explained only with the evidence, and a further cause as extra unless it is a distraction', () => {
+    const judgeWith = (cluster: typeof dbFails, overrides: Partial<Truth>) =>
+      judge(cluster, 20_000, { truth: { ...truth, ...overrides }, timeline });
+    expect(['failed', 'disk'].map((evidence) => judgeWith(dbFails, { evidence }).isExplained)).toEqual([
+      true,
+      false,
+    ]);
+    const bothFail = smallCluster({
+      services: { db: {}, web: {} },
+      units: { 'db@node01': FAILED, 'web@node02': FAILED },
+    });
+    expect([[], ['web']].map((distractions) => judgeWith(bothFail, { distractions }).hasExtraCause)).toEqual([
+      true,
+      false,
+    ]);
   });
 
   it('lets an unrelated real fault lead only while the user is served', () => {
@@ -96,6 +115,8 @@ describe('the score', () => {
       wrongCause: 0,
       untilRightCause: 9,
       tooMild: 0,
+      unexplained: 0,
+      extraCauses: 0,
       headlines: 2,
     };
     const result = { name: 'x', score };
