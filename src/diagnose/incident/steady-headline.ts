@@ -42,6 +42,8 @@ const isProblem = (cluster: Cluster): boolean =>
 
 /** Whether the sentence of `shown` could mislead beside the colour and the lines of `next`. */
 const hasOtherState = (shown: Cluster, next: Cluster): boolean => {
+  // A new configuration may discard the facts behind the sentence, as when it turns ssh off.
+  if (next.inventory !== shown.inventory && next.facts.units.size < shown.facts.units.size) return true;
   // A console that has just discovered more services checks everything again.
   if (next.headline.verdict === 'unknown' && next.topology !== shown.topology) return !isProblem(shown);
   // Checks that have begun to fail leave the state unknown, until the node counts as lost.
