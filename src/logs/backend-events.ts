@@ -46,7 +46,8 @@ const RELOADING = /^(?:Reloading HAProxy|Reexecuting Master process)$/u;
 const RESTORED = 'is DOWN, changed from server-state';
 const NO_SERVER = /^(?:backend|proxy) '?([\w.:-]+)'? has no server available!$/u;
 /** Captures the backend, the server and the message of "Server web/app1 is DOWN, …, 0 remaining in queue." */
-const SERVER_CHANGE = /^(?:Backup )?Server '?([\w.:-]+)\/([\w.:-]+)'? (.+(?: in queue|\)|maintenance))\.$/u;
+const SERVER_CHANGE =
+  /^(?:Backup )?Server '?([\w.:-]+)\/([\w.:-]+)'? (.+(?: in queue|\)|maintenance|drain mode))\.$/u;
 /** With `option log-health-checks`, only this line has the reason. */
 const FAILED_CHECK = /^Health check for (?:backup )?server ([\w.:-]+)\/([\w.:-]+) failed(, .+ DOWN)\.$/u;
 const USABLE_COUNTS = /\. (\d+) active and (\d+) backup servers /u;

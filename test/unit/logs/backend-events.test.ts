@@ -90,7 +90,11 @@ describe.each(['2.6.12', '3.5-dev5'])('HAProxy %s with a server state file', (ve
 
   test('with a server state file, a server in maintenance is listed as in maintenance, not down, after an HAProxy reload', () => {
     expect(backendSummary(afterReload)).toContain('web1 down, web2 maintenance');
-    expect(backendSummary(entriesUntil('', `${version}-state-file`))).toBe('1 usable: web2 maintenance');
+    // Only the older version logs, after the reload, that the spare server is still drained.
+    const spare = version === '2.6.12' ? 'spare maintenance, ' : '';
+    expect(backendSummary(entriesUntil('', `${version}-state-file`))).toBe(
+      `1 usable: ${spare}web2 maintenance`,
+    );
   });
 });
 
