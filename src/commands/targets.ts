@@ -3,7 +3,7 @@
 import { suggestName } from '../config/topology/names.ts';
 import type { Config } from '../config/types.ts';
 import type { ActionTarget } from '../model/action.ts';
-import { targetName, targetShortName } from '../model/actions/action-name.ts';
+import { targetName, targetShortName, unitLabel } from '../model/actions/action-name.ts';
 import { commandFor, commandTargets, type Verb } from '../model/actions/verbs.ts';
 import {
   allTagArguments,
@@ -36,20 +36,24 @@ export const hasSsh = ({ ssh, inventory }: Pick<Config, 'ssh' | 'inventory'>, na
 export const parseUnitArg = (arg: string, config: ClusterConfig) => {
   const { topology } = config;
   // The instance of a template has an @ in its own name.
-  const namedUnit = topology.services.find(({ unit }) => arg.startsWith(unit))?.unit;
+  const namedUnit = topology.services
+    .flatMap(({ unit }) => [unit, unitLabel(unit)])
+    .find((unit) => `${arg}@`.startsWith(`${unit}@`) && unit.includes('@'));
   const separatorIndex = arg.indexOf('@', namedUnit?.length);
   const [name, node] =
     separatorIndex === -1 ? [arg, undefined] : [arg.slice(0, separatorIndex), arg.slice(separatorIndex + 1)];
   const { services } = node === undefined ? topology : topologyAt(config, node);
-  const servicesWithUnit = services.filter(({ unit }) => unit === name);
-  if (node === undefined && servicesWithUnit.length > 1) {
+  const namedService = serviceByName(topology, name);
+  // As with systemctl, the suffix .service may be left out.
+  const servicesWithUnit = services.filter(({ unit }) => unit === name || unitLabel(unit) === name);
+  if (namedService === undefined && node === undefined && servicesWithUnit.length > 1) {
     const names = sentenceList(servicesWithUnit.map((service) => service.name));
     throw refusal(`${name} is the unit of ${names}`, `Name one of them, or its node: ${name}@NODE.`);
   }
   return {
     name,
     node,
-    owner: serviceByName(topology, name) ?? servicesWithUnit[0] ?? stepByName(topology, name),
+    owner: namedService ?? stepByName(topology, name) ?? servicesWithUnit[0],
   };
 };
 

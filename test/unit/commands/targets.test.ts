@@ -12,6 +12,7 @@ import { commandTargets, isVerb, VERBS } from '../../../src/model/actions/verbs.
 import type { ClusterNode } from '../../../src/model/inventory.ts';
 import { resultOrRefusalText } from '../../helpers/refusal.ts';
 import { poolTopology } from '../../helpers/worker-pool.ts';
+import { topologyFromYaml } from '../diagnose/shop.ts';
 
 const topology = builtinTopology();
 const allServices = topology.services.map(({ name }) => name);
@@ -51,6 +52,15 @@ describe('the target parser', () => {
       'chainfire@node02: chainfire@node02',
     );
     expect(describeTargets('restart', ['chainfire'], ['node02'])).toBe('chainfire@node02: chainfire@node02');
+  });
+
+  it('the instance of a template may be named as for systemctl, with or without a node', () => {
+    const cluster = {
+      topology: topologyFromYaml('{ name: x, services: [{ name: db, unit: postgresql@15-main.service }] }'),
+      inventory: { cluster: 'x', nodes: [node('node01', ['db'])] },
+    };
+    for (const argument of ['postgresql@15-main', 'postgresql@15-main@node01'])
+      expect(describeTargets('reload', [argument], [], cluster)).toBe('db@node01: db@node01');
   });
 
   it('a unit name is refused as a target when the service has several units', () => {
