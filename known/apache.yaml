@@ -6,6 +6,13 @@ start: 2s
 interchangeable: true
 logsMissingPages: true
 configuration: apache
+# A reload ends the server after some mistakes that the test misses, such as a key that does not fit its certificate.
+configTest:
+  # Debian's apache2 fails without the environment that apachectl sets.
+  program: apache2?ctl|httpd
+  args: [-t]
+  options: [-f, -d, -D]
+  packaged: { apache2: /usr/sbin/apachectl -t }
 checks:
   # A page, a redirect or a refusal proves that the server works. The other answers, 500 to 504, mean that it does
   # not reach the program that makes its pages.

@@ -9,6 +9,14 @@ isLoadBalancer: true
 logsBackends: true
 rejectsEmptyRequests: true
 configuration: haproxy
+keepsOldConfiguration: true
+configTest:
+  program: haproxy
+  args: [-c]
+  options: [-f, -C, -L]
+  # A list of files follows.
+  unless: ' -- '
+  packaged: { haproxy: /usr/sbin/haproxy -c -f /etc/haproxy/haproxy.cfg }
 checks:
   # A page, a redirect or a refusal proves that the server works. The other answers, 500 to 504, mean that it does
   # not reach the program that makes its pages.

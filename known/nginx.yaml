@@ -7,6 +7,14 @@ start: 2s
 interchangeable: true
 logsMissingPages: true
 configuration: nginx
+keepsOldConfiguration: true
+configTest:
+  program: nginx
+  args: [-t]
+  options: [-c, -p, -e]
+  # These may be directives of -g. A test without the right user gives the server's temporary folders to nobody.
+  unless: '[ ;](?:user|load_module|include) '
+  packaged: { nginx: /usr/sbin/nginx -t }
 checks:
   # A page, a redirect or a refusal proves that the server works. The other answers, 500 to 504, mean that it does
   # not reach the program that makes its pages.

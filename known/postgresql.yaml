@@ -4,6 +4,7 @@ tested: ['18.6']
 units: [postgresql, postgresql-13, postgresql-14, postgresql-15, postgresql-16, postgresql-17, postgresql-18]
 programs: [postgres]
 start: 5s
+keepsOldConfiguration: true
 checks:
   - { id: clients, kind: postgresql, port: 5432 }
   # Where the console may not log in, each question would write a line to its log.

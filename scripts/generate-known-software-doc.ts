@@ -239,13 +239,30 @@ const setupText = ({ blindSpots = {} }: KnownSoftware): string | undefined =>
     .map((text) => `${capitalise(text.replace(/"([^"]+)"/gu, '`$1`'))}.`)
     .join(' ') || undefined;
 
+const actionsText = ({
+  configTest,
+  keepsOldConfiguration,
+  toleratesRestart,
+}: KnownSoftware): string | undefined =>
+  [
+    configTest &&
+      `Its configuration is tested with ${code(configTest.args.join(' '))} before a reload or restart.`,
+    keepsOldConfiguration &&
+      'A reload needs no typed name, because it keeps its old configuration after an error.',
+    toleratesRestart &&
+      'A restart needs no typed name if nothing depends on it, and no work in progress ends.',
+  ]
+    .filter(Boolean)
+    .join(' ') || undefined;
+
 const factsOf = (software: KnownSoftware): readonly (readonly [label: string, text: string])[] => {
   const { units, programs, tested, limitations } = software;
   const checks = checkItems(software);
   const executables = programs ? `, or any unit that runs ${either(programs.map(code))}` : '';
   const facts = {
     Units: `${units.map(code).join(', ')}${executables}`,
-    'Tested with': tested?.join(', ') ?? 'not tested',
+    // A part of the operating system has no check whose answers could be recorded.
+    'Tested with': software.system ? undefined : (tested?.join(', ') ?? 'not tested'),
     Checks: checks.length === 0 ? 'none' : bullets(checks, '  '),
     'Process titles': titlesText(software),
     Backends: software.logsBackends
@@ -255,6 +272,7 @@ const factsOf = (software: KnownSoftware): readonly (readonly [label: string, te
     Replication: replicationText(software),
     'Down on all members': bootstrapText(software),
     'Depends on': needsText(software),
+    Actions: actionsText(software),
     Setup: setupText(software),
     'Cannot see': limitations && `${limitations}.`,
   };
@@ -283,8 +301,9 @@ const section = (software: KnownSoftware, earlierPrograms: readonly KnownSoftwar
 /** The whole of docs/known-software.md. */
 export const knownSoftwareDocument = (): string => {
   const programs = shippedSoftware().toSorted((a, b) => titleOf(a).localeCompare(titleOf(b), 'en'));
-  const { tested = [], untested = [] } = Object.groupBy(programs, (one) =>
-    one.tested ? 'tested' : 'untested',
+  const { tested = [], untested = [] } = Object.groupBy(
+    programs.filter(({ system }) => !system),
+    (one) => (one.tested ? 'tested' : 'untested'),
   );
   return `${[
     '# Known software',

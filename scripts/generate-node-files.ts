@@ -4,6 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import { chmodSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { shippedSoftware } from '../src/config/topology/known-software.ts';
 import { RESUME, VERBS, verbs } from '../src/model/actions/verbs.ts';
 import { remoteCommand } from '../src/model/text/shell-quote.ts';
 import { type Command, marker } from '../src/observe/collect/parts.ts';
@@ -117,30 +118,45 @@ const filterPlaceholders = (): Placeholders => {
   };
 };
 
-const VERB_SPECS = [...VERBS.map((verb) => verbs[verb]), RESUME];
+/**
+ * `systemctl enable` also accepts the path of any unit file, which would make a rule for all units equal to root. It is
+ * therefore allowed only for units that are named.
+ */
+const specsFor = (units: 'all' | 'named') => [
+  ...VERBS.filter((verb) => units === 'named' || verb !== 'enable').map((verb) => verbs[verb]),
+  RESUME,
+];
 
 /** The verbs of systemctl with their options, such as `kill -s KILL`. */
-const systemctlVerbs = (takesUnits: boolean): readonly string[] =>
-  VERB_SPECS.filter(({ takesNoUnits }) => takesUnits === !takesNoUnits).map(({ systemctl }) =>
-    systemctl.join(' '),
-  );
+const systemctlVerbs = (units: 'all' | 'named' | 'none'): readonly string[] =>
+  specsFor(units === 'named' ? units : 'all')
+    .filter(({ takesNoUnits = false }) => takesNoUnits === (units === 'none'))
+    .map(({ systemctl }) => systemctl.join(' '));
 
 const SYSTEMCTL = '/usr/bin/systemctl';
-const RULE_START = `%plasmatop ALL=(root) NOPASSWD: ${SYSTEMCTL}`;
+const RULE_START = '%plasmatop ALL=(root) NOPASSWD:';
 
-const rulesFor = (unit: string): readonly string[] =>
-  systemctlVerbs(true).map((verb) => `${RULE_START} ${verb} -- ${unit}`);
+const rulesFor = (units: 'all' | 'named', unit: string): readonly string[] =>
+  systemctlVerbs(units).map((verb) => `${RULE_START} ${SYSTEMCTL} ${verb} -- ${unit}`);
+
+/** The configuration tests of Debian's packages, each with its unit. */
+const configTests = (): readonly (readonly [unit: string, command: string])[] =>
+  shippedSoftware().flatMap(({ configTest }) =>
+    configTest ? Object.entries(configTest.packaged ?? {}) : [],
+  );
 
 const sudoersPlaceholders = (): Placeholders => ({
-  verbAlternatives: [systemctlVerbs(true).join('|')],
+  verbAlternatives: [systemctlVerbs('named').join('|')],
   commandsWithoutUnit: [
-    systemctlVerbs(false)
+    systemctlVerbs('none')
       .map((verb) => `${SYSTEMCTL} ${verb}`)
       .join(', '),
   ],
-  rulesForAllUnits: rulesFor('*'),
-  rulesForUnit: rulesFor('$unit'),
-  rulesWithoutUnit: systemctlVerbs(false).map((verb) => `${RULE_START} ${verb}`),
+  rulesForAllUnits: rulesFor('all', '*'),
+  rulesForUnit: rulesFor('named', '$unit'),
+  rulesWithoutUnit: systemctlVerbs('none').map((verb) => `${RULE_START} ${SYSTEMCTL} ${verb}`),
+  rulesForTests: configTests().map(([, command]) => `${RULE_START} ${command}`),
+  testForUnit: configTests().map(([unit, command]) => `${unit}.service) echo '${RULE_START} ${command}' ;;`),
 });
 
 type NodeFile = { readonly name: string; readonly text: string; readonly isExecutable: boolean };
@@ -167,7 +183,7 @@ export const nodeFiles = (): readonly NodeFile[] => [
   ),
   {
     name: 'systemctl-verbs.json',
-    text: `${JSON.stringify(systemctlVerbs(true), null, 2)}\n`,
+    text: `${JSON.stringify(systemctlVerbs('all'), null, 2)}\n`,
     isExecutable: false,
   },
 ];

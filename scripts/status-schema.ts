@@ -869,7 +869,7 @@ const nextStep = z.strictObject({
       verb: z
         .enum(VERBS)
         .describe(
-          '`start`, `stop`, `restart`, `reload`, `reset-failed`, `daemon-reload`, `kill`: as in systemctl. `thaw`: resume a frozen or suspended unit. `rerun`: run a one-shot unit again. `bring-up`: start everything that should run on a node.',
+          '`start`, `stop`, `restart`, `reload`, `reset-failed`, `daemon-reload`, `enable`, `kill`: as in systemctl. `thaw`: resume a frozen or suspended unit. `rerun`: run a one-shot unit again. `bring-up`: start everything that should run on a node.',
         ),
       target: target.describe('What the action applies to.'),
     })

@@ -91,6 +91,7 @@ services:
   job: If true, the service need not be running, and only its failure is a fault.
   safeToRepeat: If true, an extra run of this job does no harm, even after one that has failed halfway. Running it then needs no typed name. For a service, this applies to its ExecStartPre and ExecStartPost commands.
   interchangeable: If true, each instance can do the work of any other, and a restart loses no data. Known software such as nginx has this by default.
+  drain: The commands that take an instance out of a load balancer before a restart, and put it back. HAProxy needs none.
   impact: What users lose when the service fails.
   level: The level of the service. The default is one above its highest dependency, or 0 for a service of the operating system.
   unit: The systemd unit, or a list of units. A * stands for all instances of a template.
@@ -111,6 +112,11 @@ ports:
   port: The port number.
   name: The purpose of the port, such as API.
   protocol: The transport protocol, tcp or udp.
+
+drain:
+  run: 'The command that takes the instance out, and returns when its open requests have ended. {node} and {address} stand for its node. Exit code 3 means that the instance was out already, so that it is not put back.'
+  undo: The command that puts the instance back.
+  on: The node on which both commands run. The default is the node of the instance.
 
 backend:
   service: The name of the storing service.

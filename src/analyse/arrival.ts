@@ -5,7 +5,7 @@
  */
 
 import { countOf } from './request-counts.ts';
-import { INTERVAL_MS } from './request-history.ts';
+import { INTERVAL_MS } from './request-series.ts';
 
 /** All times are ms. Those of the log are on the node's wall clock, and 0 where a line has none. */
 export type Reading = {

@@ -4,13 +4,8 @@ import type { AccessLogPart, MeasurementOf, RequestCount } from '../model/measur
 import type { UnitName } from '../model/topology.ts';
 import type { UnitTraffic } from '../model/traffic.ts';
 import { arrivalOf, DELAY_MAX_MS } from './arrival.ts';
-import {
-  addRequests,
-  INTERVAL_MS,
-  newRequestHistory,
-  type RequestHistory,
-  trafficOf,
-} from './request-history.ts';
+import { addRequests, newRequestHistory, type RequestHistory, trafficOf } from './request-history.ts';
+import { INTERVAL_MS } from './request-series.ts';
 
 /** The share of a log's delay that remains after each reading in which its lines came sooner. */
 const DELAY_DECAY = 0.9;

@@ -1,12 +1,28 @@
-/** Reads the facts that come from the audit file: maintenance, and the attempts that have just failed. */
+/** Reads the facts that come from the audit file: maintenance, failed attempts, and what actions have left behind. */
 
-import { failedAttemptObservations, failedAttemptsIn } from '../act/audit/failed-attempts.ts';
+import { failedAttemptsIn } from '../act/audit/failed-attempts.ts';
+import { failedReloadsIn, leftDrainedIn } from '../act/audit/leftovers.ts';
 import { maintenanceIn, maintenanceObservations } from '../act/audit/maintenance-windows.ts';
+import { thisProcess } from '../act/audit-file/audit.ts';
 import { readAuditSince } from '../act/audit-file/read.ts';
+import { isUnderWay } from '../act/outcome/watch-unresolved.ts';
 import type { Config } from '../config/types.ts';
 import type { ClusterFacts } from '../model/cluster.ts';
+import type { NodeName } from '../model/inventory.ts';
 import { MAX_MAINTENANCE_MS } from '../model/maintenance-windows.ts';
 import type { Observation } from '../model/observation.ts';
+
+/** Returns an observation for each node with results. A node that has none any more gets an empty one. */
+const observationsOf = <Kind extends string, Result>(
+  kind: Kind,
+  results: ReadonlyMap<NodeName, readonly Result[]>,
+  previous: ReadonlyMap<NodeName, unknown> = new Map(),
+) =>
+  [...new Set([...results.keys(), ...previous.keys()])].map((node) => ({
+    kind,
+    node,
+    response: results.get(node) ?? [],
+  }));
 
 /**
  * Resolves with the observations that replace `currentFacts`. If the file cannot be read, the problem is reported and
@@ -16,15 +32,16 @@ export const readAuditFacts = async (
   config: Config,
   nowMs: number,
   report: (problem: string) => void,
-  currentFacts?: Pick<ClusterFacts, 'maintenance' | 'failedAttempts'>,
+  currentFacts?: Pick<ClusterFacts, 'maintenance' | 'failedAttempts' | 'failedReloads' | 'leftDrained'>,
 ): Promise<readonly Observation[]> => {
   const { entries, problem } = await readAuditSince(config.audit.file, nowMs - MAX_MAINTENANCE_MS);
   if (problem !== undefined) report(`maintenance may be missing: ${problem}`);
+  const attempts = Map.groupBy(failedAttemptsIn(entries, config, nowMs), ({ target }) => target.node);
+  const drained = leftDrainedIn(entries, config, (entry) => isUnderWay(entry, thisProcess().host, nowMs));
   return [
     ...maintenanceObservations(maintenanceIn(entries, config), nowMs, currentFacts?.maintenance.keys()),
-    ...failedAttemptObservations(
-      failedAttemptsIn(entries, config, nowMs),
-      currentFacts?.failedAttempts.keys(),
-    ),
+    ...observationsOf('failedAttempts', attempts, currentFacts?.failedAttempts),
+    ...observationsOf('failedReloads', failedReloadsIn(entries, config), currentFacts?.failedReloads),
+    ...observationsOf('leftDrained', drained, currentFacts?.leftDrained),
   ];
 };

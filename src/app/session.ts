@@ -42,6 +42,7 @@ import { inspectUnits } from '../observe/processes/inspect.ts';
 import { listConnections } from '../observe/sockets/sockets.ts';
 import type { SshPool } from '../observe/ssh/pool.ts';
 import { waitAtMost } from '../observe/ssh/wait.ts';
+import type { RootAccess } from '../observe/sudo/as-root.ts';
 import type { EffectOf } from '../state/effects.ts';
 import { nodesAtFullRate } from '../state/poll-rate.ts';
 import type { Dialog } from '../state/state.ts';
@@ -177,22 +178,35 @@ export const createSession = ({
     tickMs: tickMsFor(tasks.checkCount, poll.intervalMs),
   });
 
+  const rootAccessWith = (input: string | undefined): RootAccess | undefined => {
+    if (policy.readOnly) return undefined;
+    if (!ssh.sudo) return { mode: 'none' };
+    return { mode: ssh.sudoNeedsPassword ? 'asks' : 'silent', input };
+  };
   /** Refreshes the facts on which the plans rely: before the confirmation (`plan`), or before the command (`send`). */
-  const startReadings = (trigger: 'plan' | 'send', plans: readonly Plan[]): readonly NodeReading[] => {
+  const startReadings = (
+    trigger: 'plan' | 'send',
+    plans: readonly Plan[],
+    sudoInput?: string,
+  ): readonly NodeReading[] => {
     // No fact about a unit changes the plan of an ad hoc command, and a slow node must not delay it.
     if (plans.some(({ customCommand }) => isAdHoc(customCommand))) return [];
     const plansByNode = [...Map.groupBy(plans, ({ target }) => target.node)];
     const isConfirmed = trigger === 'send';
+    const rootAccess = rootAccessWith(sudoInput);
     const changes = plans.flatMap((plan) => plan.changes);
     const peers = nodesToCompare(cluster(), changes);
     const balancers = balancerNodesFor(cluster(), changes);
     return [
       ...plansByNode.map(([node, nodePlans]) => ({
         node,
-        done: tasks.collect(node, trigger, { plans: nodePlans, isConfirmed }),
+        done: tasks.collect(node, trigger, { plans: nodePlans, isConfirmed, rootAccess }),
       })),
       ...[...peers].map((node) => ({ node, done: tasks.collect(node, 'peer-action', { plans }) })),
-      ...[...balancers].map((node) => ({ node, done: tasks.collect(node, 'balanced-action', { plans }) })),
+      ...[...balancers].map((node) => ({
+        node,
+        done: tasks.collect(node, 'balanced-action', { plans, rootAccess }),
+      })),
     ];
   };
   const finishReadings = async (readings: readonly NodeReading[]): Promise<void> => {
@@ -238,7 +252,7 @@ export const createSession = ({
         connections,
         audit,
         otherConsoles,
-        readStartConditions: (plan) => finishReadings(startReadings('send', [plan])),
+        readStartConditions: (plan, sudoInput) => finishReadings(startReadings('send', [plan], sudoInput)),
         inspect: (connection, units, options) =>
           inspectUnits(connection, units, { ...options, sudo: ssh.sudo }),
         listConnections,
@@ -390,7 +404,11 @@ export const createSession = ({
         topology,
         inventory,
         clock,
-        onAction: (action) => store.dispatch({ kind: 'action', action }),
+        onAction: (action) => {
+          store.dispatch({ kind: 'action', action });
+          // A console that dies writes nothing, but may leave a server drained.
+          if (action.outcome === 'unknown') void observeAudit();
+        },
         onInterrupted: async (rollout) => {
           // The plan for the rest must know whether the last step is still open.
           if (rollout !== undefined) await otherConsoles?.readAudit();

@@ -115,6 +115,9 @@ const findRiskySettings = (
     ...customSentLines(topologyServices).flatMap((line) =>
       riskIfSet(['topology'], line, 'sends % to a service'),
     ),
+    ...topologyServices
+      .flatMap(({ drain }) => (drain ? [drain.run, drain.undo] : []))
+      .flatMap((run) => riskIfSet(['topology'], remoteCommand(run), 'runs % on the nodes')),
     ...customCommandLines(topologyServices).flatMap((line) =>
       riskIfSet(['topology'], line, 'runs % on the nodes'),
     ),

@@ -5,6 +5,8 @@
 
 import * as z from 'zod';
 import { ACTION_OUTCOMES, ALL_VERBS, type Verb } from './actions/verbs.ts';
+import { configTestResultSchema } from './config-test.ts';
+import { drainSchema } from './drain-schema.ts';
 import { assessedChangeSchema } from './planned-change.ts';
 import { mapOf, type Shape, targetSchema } from './schema.ts';
 
@@ -165,6 +167,14 @@ export const planSchema = z.object({
   effects: z.array(z.string()).optional(),
   /** Expected time until all of these units are back, ms. */
   expectedMs: number,
+  /** Expected time until the result, which includes the verification, ms; 0 if unknown. Older recordings lack this. */
+  estimatedMs: optionalNumber,
+  /** The results of the configuration tests; absent if none applies. */
+  configTests: z.array(configTestResultSchema).optional(),
+  /** The servers that leave their load balancers before the commands, and return afterwards; absent if none does. */
+  drains: z.array(drainSchema).optional(),
+  /** Why other servers get requests while they are interrupted, one clause each; absent if none does. */
+  undrained: z.array(z.string()).optional(),
   quorum: z.array(forecastSchema),
   /** The user impact during or after the action, in sentences; empty if nothing that works now is lost. */
   users: z.array(z.string()),

@@ -13,3 +13,15 @@ export const failedAttemptSchema = z.object({
   before: mapOf(z.string(), z.string()),
 });
 export type FailedAttempt = Shape<typeof failedAttemptSchema>;
+
+/** A reload that systemd took for a success, although the program rejected its configuration. */
+export const failedReloadSchema = z.object({
+  unit: z.string(),
+  /** The InvocationID of the run that was reloaded. */
+  invocation: z.string(),
+  /** When the action ended, ms since the epoch. */
+  endedMs: z.number(),
+  /** The recorded result, which quotes the program's error. */
+  result: z.string(),
+});
+export type FailedReload = Shape<typeof failedReloadSchema>;

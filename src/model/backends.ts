@@ -43,6 +43,18 @@ export const balancerReadingSchema = z.object({
 });
 export type BalancerReading = Shape<typeof balancerReadingSchema>;
 
+const liveServerSchema = z.object({
+  /** `disabled` is any other way to take a server out: maintenance, a weight of 0, or an agent's order. */
+  admin: z.enum(['ready', 'drained', 'disabled']),
+  /** The server passes the balancer's health check, or has none. */
+  isUp: z.boolean(),
+});
+/** The state of a server according to HAProxy's runtime API. */
+export type LiveServer = Shape<typeof liveServerSchema>;
+
+export const isInService = (server: LiveServer | undefined): boolean =>
+  server?.admin === 'ready' && server.isUp;
+
 const poolServerSchema = z.object({
   name: z.string(),
   /** The configured host, followed by the addresses and aliases that the balancer's node has for it. */
@@ -50,6 +62,7 @@ const poolServerSchema = z.object({
   ports: z.array(z.number()),
   isBackup: z.boolean(),
   isDisabled: z.boolean(),
+  live: liveServerSchema.optional(),
 });
 export type PoolServer = Shape<typeof poolServerSchema>;
 
@@ -57,8 +70,22 @@ const poolSchema = z.object({ name: z.string(), servers: z.array(poolServerSchem
 /** The configured servers of an HAProxy backend or an nginx upstream. */
 export type Pool = Shape<typeof poolSchema>;
 
-/** `pools` is absent if the unit's configuration could not be read. */
-export const balancerPoolsSchema = z.object({ unit: z.string(), pools: z.array(poolSchema).optional() });
+const runtimeSchema = z.object({
+  /** When the `live` states were read, by our clock, ms. */
+  atMs: z.number(),
+  /** The command that connects to the runtime API. If there is none, `problem` says why. */
+  client: z.array(z.string()).optional(),
+  problem: z.string().optional(),
+});
+export type BalancerRuntime = Shape<typeof runtimeSchema>;
+
+/** `pools` is absent if the unit's configuration could not be read. Only HAProxy has a `runtime`. */
+export const balancerPoolsSchema = z.object({
+  unit: z.string(),
+  pools: z.array(poolSchema).optional(),
+  runtime: runtimeSchema.optional(),
+});
+export type BalancerPools = Shape<typeof balancerPoolsSchema>;
 
 /** A failover or a restart takes a server away for less than this, ms. */
 export const FAILOVER_MS = 10_000;

@@ -4,10 +4,12 @@
  */
 
 import * as z from 'zod';
-import { failedAttemptSchema } from './attempt-schema.ts';
+import { failedAttemptSchema, failedReloadSchema } from './attempt-schema.ts';
 import { balancerPoolsSchema, balancerReadingSchema } from './backends.ts';
 import { blindSpotSchema } from './blind-spot.ts';
+import { configTestResultSchema } from './config-test.ts';
 import { diagnosticsSchema } from './diagnostics.ts';
+import { leftDrainedSchema } from './drain-schema.ts';
 import { hostSchema } from './host.ts';
 import type { NodeName } from './inventory.ts';
 import { logErrorsSchema, logLineSchema, logSampleSchema } from './log.ts';
@@ -347,6 +349,8 @@ export const nodeResultsSchema = z.object({
   /** Read when a reboot of the node is planned, and again before its command is sent. */
   shutdown: shutdownSchema,
   unitContents: unitContentsSchema,
+  /** Read when a reload or restart is planned, and again before its command is sent. */
+  configTests: z.array(configTestResultSchema),
   rights: rightsSchema,
   /** When units were started, by our clock, as far as it counts towards a start limit that a plan cannot clear. */
   starts: mapOf(z.string(), z.array(number)),
@@ -368,8 +372,10 @@ export const nodeResultsSchema = z.object({
   diagnostics: diagnosticsSchema,
   /** This answer comes from the audit file, not from the node. */
   maintenance: z.array(maintenanceSchema),
-  /** This answer also comes from the audit file. */
+  /** These three also come from the audit file. */
   failedAttempts: z.array(failedAttemptSchema),
+  failedReloads: z.array(failedReloadSchema),
+  leftDrained: z.array(leftDrainedSchema),
   processStats: processStatsSchema,
   titles: z.array(titleReadingSchema),
   programs: z.array(programSchema),

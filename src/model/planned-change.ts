@@ -7,7 +7,18 @@ import type { Shape } from './schema.ts';
 import type { UnitName } from './topology.ts';
 
 const unitChangeSchema = z.object({
-  kind: z.enum(['start', 'restart', 'stop', 'kill', 'reload', 'thaw', 'reset-failed', 'daemon-reload']),
+  kind: z.enum([
+    'start',
+    'restart',
+    'stop',
+    'kill',
+    'reload',
+    'thaw',
+    'reset-failed',
+    'daemon-reload',
+    'enable',
+    'undrain',
+  ]),
   node: z.string(),
   unit: z.string(),
   /**

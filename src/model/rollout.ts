@@ -79,7 +79,7 @@ export const rolloutPlanSchema = z.object({
   users: z.array(z.string()),
   /** How long the rollout waits at a gate before it stops, ms. */
   gateMs: number,
-  /** Expected time of the whole rollout, ms. */
+  /** Expected time of the whole rollout with its verification, ms; 0 if it is not known. */
   expectedMs: number,
   /** The reasons why the rollout may not run; empty if it may. */
   refusals: z.array(z.string()),

@@ -166,6 +166,15 @@ export const serviceKeys = (values: ValueSchemas) => {
     safeToRepeat: flag,
     /** Each instance can do the work of any other, and a restart loses no data. The default comes from `known/`. */
     interchangeable: flag,
+    /**
+     * The commands that take an instance out of its load balancer and put it back. They run on the node `on`, or else
+     * on the instance's own. `{node}` and `{address}` stand for the instance's node.
+     */
+    drain: block({
+      run: z.array(text).min(1),
+      undo: z.array(text).min(1),
+      on: text.exactOptional(),
+    }).exactOptional(),
     impact: z.array(impactBlock(values)).default([]),
   };
 };

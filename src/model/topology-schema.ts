@@ -7,6 +7,7 @@ import * as z from 'zod';
 import { bootstrapBlock } from './bootstrap.ts';
 import type { SettingSchemas } from './checks/check-kind.ts';
 import { type AnyCheck, CHECK_KINDS } from './checks/kinds.ts';
+import { configTestBlock } from './config-test.ts';
 import type { Shape } from './schema.ts';
 import * as blocks from './topology-blocks.ts';
 import { titleRulesBlock } from './unit-internals.ts';
@@ -116,6 +117,10 @@ const serviceSchema = z.object({
   proxySyntax: z.enum(['nginx', 'apache', 'haproxy', 'caddy']).optional(),
   /** The software supports asynchronous replicas according to `known/`, even if none is watched. */
   supportsReplicas: z.boolean().optional(),
+  /** These three have the same meaning as in `known/`, from which they come. */
+  configTest: configTestBlock(VALUES, text).optional(),
+  keepsOldConfiguration: z.boolean().optional(),
+  toleratesRestart: z.boolean().optional(),
   /** A row with `isDerived` is not in the topology file: the loader has concluded it from the flow. */
   impact: z.array(blocks.impactBlock(VALUES).extend({ isDerived: z.boolean().exactOptional() })).default([]),
   /** The procedure for a group that is down on all its members, from `known/`. */

@@ -68,6 +68,8 @@ const unitTrafficSchema = z.object({
   singleClientShare: z.number().optional(),
   /** Some of the unit's requests are not read or not understood. A blind spot says why. */
   isIncomplete: z.boolean().optional(),
+  /** All requests and server errors that were counted so far. Only their growth means anything. */
+  totals: z.object({ requests: z.number(), errors: z.number() }).optional(),
   failures: z.array(requestFailureSchema),
   /** The most requested paths that succeed. */
   workingPaths: z.array(z.string()),

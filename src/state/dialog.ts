@@ -95,7 +95,8 @@ export const dialogWithNewPlan = (
 
   // A new confirmation begins. Only the typed reason is kept.
   const why = isAllowed ? (dialog.why ?? initialReasonField(state).why) : undefined;
-  const refusalUpdate = isAllowed && wasRefused ? 'allowed' : undefined;
+  // A refusal that the first readings of the nodes remove was based on old data, and is not worth a line.
+  const refusalUpdate = isAllowed && wasRefused && isArmed(dialog) ? 'allowed' : undefined;
   return {
     ...dialog,
     plan,
@@ -196,7 +197,12 @@ export const confirm = (state: AppState): StateChange => {
   if (dialog === undefined || dialog.kind === 'maintenance' || canConfirm(state.ui) !== true) return state;
   const closedState = withUi(state, { dialog: undefined });
   if (dialog.kind === 'shell')
-    return withTerminalHandover(closedState, { kind: 'shell', node: dialog.node, ...reasonOf(dialog) });
+    return withTerminalHandover(closedState, {
+      kind: 'shell',
+      node: dialog.node,
+      ...(dialog.edit && { edit: dialog.edit }),
+      ...reasonOf(dialog),
+    });
   if (dialog.kind === 'control-rollout') {
     const how = dialog.operation === 'resume' ? 'resume' : 'abort';
     return withEffect(closedState, { kind: 'control-rollout', id: dialog.id, how });

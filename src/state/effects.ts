@@ -60,8 +60,13 @@ export type Effect =
   | { readonly kind: 'close-logs' }
   /** Reads the lines of a page from the nodes; answered with the event `remote-page`. */
   | { readonly kind: 'read-remote-page'; readonly request: RemotePageRequest }
-  /** Opens a login shell on this node in the console's terminal; answered with the event `returned`. */
-  | { readonly kind: 'shell'; readonly node: NodeName; readonly reason?: string }
+  /** Opens a login shell, or the editor for a unit, in the console's terminal; answered with the event `returned`. */
+  | {
+      readonly kind: 'shell';
+      readonly node: NodeName;
+      readonly edit?: { readonly service: string; readonly unit: string };
+      readonly reason?: string;
+    }
   /** Lets ssh prompt for passwords or codes in the console's terminal; answered with the event `returned`. */
   | { readonly kind: 'log-in' }
   /** Shows plain text without control characters in the operator's pager; answered with the event `returned`. */

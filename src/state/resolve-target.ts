@@ -62,6 +62,9 @@ export type ResolvedTarget = {
   readonly note?: string;
 };
 
+/** The note for a row that has a single target, so that nothing was chosen. */
+export const ONLY_TARGET = 'the only one';
+
 const noTarget = (note?: string): ResolvedTarget => ({ targets: [], note });
 
 /** Appends the names to a text, unless there are more than three. */
@@ -74,7 +77,7 @@ const explainedChoice = (
   targets: readonly ActionTarget[],
   total: number,
 ): ResolvedTarget => {
-  if (total === 1) return { targets, note: 'the only one' };
+  if (total === 1) return { targets, note: ONLY_TARGET };
   if (targets.length === 1) return { targets, note: `the only one of ${total} that is ${condition}` };
   const nodes = targets.map(({ node }) => node);
   return { targets, note: withNames(`${targets.length} of ${total} are ${condition}`, nodes) };
@@ -131,7 +134,7 @@ const worstInstances = (instances: readonly InstanceState[]): ResolvedTarget => 
     if (targets.length > 0) return explainedChoice(condition, targets, instances.length);
   }
   if (instances.length === 0) return noTarget();
-  const note = instances.length === 1 ? 'the only one' : `this row has ${instances.length} nodes`;
+  const note = instances.length === 1 ? ONLY_TARGET : `this row has ${instances.length} nodes`;
   return { targets: instances.map(instanceSubject), note };
 };
 

@@ -137,7 +137,12 @@ export type ActionDialog = Confirmation & {
 };
 
 /** Asks before a shell opens on a node: what is typed there runs there. */
-type ShellDialog = Confirmation & { readonly kind: 'shell'; readonly node: NodeName };
+export type ShellDialog = Confirmation & {
+  readonly kind: 'shell';
+  readonly node: NodeName;
+  /** The session only runs `systemctl edit` for this unit. */
+  readonly edit?: { readonly service: string; readonly unit: string };
+};
 
 /** Asks before a rollout is resumed or ended, a waiting action is taken back, or an action is no longer watched. */
 export type RolloutControlDialog = Confirmation & {

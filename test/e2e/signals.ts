@@ -31,9 +31,10 @@ export const LONG_RUNS_BY_COMMAND: Readonly<Record<CommandName, Runs>> = {
   logs: { endless: [[['iam', '--follow'], /node0\d/u]], connects: ['iam'] },
   // act.test.ts ends an action that has been sent.
   restart: { connects: ['iam@node01', '--yes'] },
+  reload: { connects: ['iam@node01', '--yes'] },
   start: { connects: ['iam@node01', '--yes'] },
   stop: { connects: ['iam@node01', '--yes'] },
-  systemctl: { connects: ['reload', 'iam@node01', '--yes'] },
+  systemctl: { connects: ['daemon-reload', 'iam@node01', '--yes'] },
   maintenance: { searches: ['list'] },
   report: {},
   demo: {

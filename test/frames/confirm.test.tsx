@@ -36,7 +36,7 @@ testSampleScenes([
     situation: 'quorum-lost',
     keys: ['g', 'j', 'r'],
     prepare: (store) => withPlanner(store, ['alice restarted flaredb@node02 3 min ago: recovered in 6 s']),
-    shows: ['recent alice restarted flaredb@node02 3 min ago'],
+    shows: ['! alice restarted flaredb@node02 3 min ago'],
   },
   {
     name: 'confirm-rollout-partly',
@@ -45,7 +45,7 @@ testSampleScenes([
     prepare: withPlanner,
     shows: [
       'Stop chainfire on 2 of 3 nodes?',
-      'skips chainfire@node02',
+      'Skips chainfire@node02',
       'LOST for flaredb: 3 votes now and 1 afterwards',
     ],
   },
@@ -68,7 +68,7 @@ testSampleScenes([
     situation: 'quorum-lost',
     keys: ['2', 'j', 'l', 'l', 'r'],
     prepare: withPlanner,
-    shows: [`safer ${restartStep('chainfire', 'node02')} first: flaredb waits for it`],
+    shows: [`Safer: ${restartStep('chainfire', 'node02')} first: flaredb waits for it`],
   },
   {
     name: 'fix-confirm',
@@ -87,7 +87,7 @@ testSampleScenes([
     situation: 'quorum-lost',
     keys: [...paletteKeys('next steps'), 'j', ENTER],
     prepare: withPlanner,
-    shows: ['Restart chainfire on node02?', 'safer read its log first', 'if it fails'],
+    shows: ['Restart chainfire on node02?', 'Safer: read its log first', 'If it fails'],
   },
   {
     name: 'confirm',
@@ -107,14 +107,14 @@ testSampleScenes([
     keys: ['g', 'l', 'j', 'j', 'r', 'y'],
     prepare: withPlanner,
     hasSnapshot: true,
-    shows: ['refused node02 is unreachable', 'It cannot run now.', 'esc close'],
+    shows: ['Refused: node02 is unreachable', 'It cannot run now.', 'esc close'],
   },
   {
     name: 'confirm-pending',
     situation: 'healthy',
     keys: [...DOWN_TO_NODE02, 'r'],
     prepare: withPendingJob,
-    shows: ['pending start of flaredb, job 812, waiting'],
+    shows: ['Pending: start of flaredb, job 812, waiting'],
   },
   {
     name: 'confirm-reason-stop-node',
@@ -146,7 +146,7 @@ testSampleScenes([
     situation: 'quorum-lost',
     keys: ['2', 'l', ...paletteKeys('stop'), 'chain'],
     prepare: withPlanner,
-    shows: ['to undo bring up node01, or start only chainfire', 'to continue: chain▏'],
+    shows: ['To undo: bring up node01, or start only chainfire', 'to continue: chain▏'],
   },
   {
     name: 'confirm-stop-node',

@@ -312,7 +312,7 @@ testSampleScenes([
     situation: 'healthy',
     prepare: withRestartAction({}),
     hasSnapshot: true,
-    shows: ['Restarting chainfire on node02: 0:07 of about 0:30.', 'command running'],
+    shows: ['Restarting chainfire on node02: 0:07 of about 0:36.', 'command running'],
   },
   {
     name: 'job-ended',

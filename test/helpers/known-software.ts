@@ -1,7 +1,11 @@
 /** Looks up known software, and replays the responses that were recorded from the real programs. */
 
 import { readFileSync } from 'node:fs';
-import { type KnownSoftware, knownSoftware } from '../../src/config/topology/known-software.ts';
+import {
+  type KnownSoftware,
+  knownSoftware,
+  systemSoftware,
+} from '../../src/config/topology/known-software.ts';
 import { systemClock } from '../../src/lib/clock.ts';
 import { COMMAND_TIMEOUT_MS, isHttp } from '../../src/model/checks/kinds.ts';
 import type { ProbeResult } from '../../src/model/observation.ts';
@@ -13,7 +17,7 @@ import { type HandshakeCheck, handshakeOf } from '../../src/observe/checks/probe
 
 /** The software of the unit with this name; throws if there is none. */
 export const knownSoftwareNamed = (name: string): KnownSoftware => {
-  const software = knownSoftware(`${name}.service`);
+  const software = knownSoftware(`${name}.service`) ?? systemSoftware(`${name}.service`);
   if (software === undefined) throw new Error(`${name} is not known`);
   return software;
 };

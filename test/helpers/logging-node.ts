@@ -7,7 +7,7 @@ import { appendFileSync, chmodSync, mkdirSync, mkdtempSync, realpathSync, rmSync
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import { INTERVAL_MS } from '../../src/analyse/request-history.ts';
+import { INTERVAL_MS } from '../../src/analyse/request-series.ts';
 import { trafficText } from '../../src/diagnose/signals/requests.ts';
 import { systemClock } from '../../src/lib/clock.ts';
 import { remoteCommand } from '../../src/model/text/shell-quote.ts';

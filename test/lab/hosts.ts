@@ -24,7 +24,7 @@ const services = [
 ].map((name) => `${name}.service`);
 
 /** Removes the frame and the line breaks of a dialog. */
-export const unwrapText = (text: string): string => text.replace(/[│\s]+/g, ' ');
+export const unwrapText = (text: string): string => text.replace(/[│║\s]+/g, ' ');
 
 /** Runs a command of the lab, which breaks or repairs something. */
 export const lab = async (...argv: readonly string[]): Promise<string> =>

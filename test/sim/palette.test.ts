@@ -9,7 +9,7 @@ import { openSimulated } from './harness/simulated.ts';
 const SMALL_TERMINAL = { columns: 80, rows: 24 };
 
 /** The lines of the dialog, without the view behind it. */
-const dialogOf = (text: string): string => (text.match(/[│╭╰].*/gu) ?? []).join('\n');
+const dialogOf = (text: string): string => (text.match(/[│╭╰║╔╚].*/gu) ?? []).join('\n');
 
 it('the palette opens the same confirmation as the restart key, and Enter does not confirm', async () => {
   const { screen, audit } = await openSimulated(SMALL_TERMINAL);

@@ -56,7 +56,6 @@ it('the header keeps the same next step during a crash loop, and shows a stable 
   const duringFix = await watchHeader(simulation, { seconds: 180, until: HEALTHY });
   expect(duringFix.sentences).toEqual([
     "Fixing Chainfire's quorum: of done, : of about :.",
-    "Fixing Chainfire's quorum: of done, : (expected :).",
     withoutNumbers(healthySentence(9, 3)),
   ]);
   expect(duringFix.texts.filter((text) => /F fix|cause/u.test(text))).toEqual([]);
@@ -68,7 +67,7 @@ it('the progress banner of a restart does not hide a fault on another node', asy
   await selectOnNode02(screen, 'chainfire');
   await screen.press('r');
   await confirmDialog(screen);
-  await screen.until(/◌ Restarting chainfire on node02: 0:02 of about 0:30/u);
+  await screen.until(/◌ Restarting chainfire on node02: 0:02 of about 0:36/u);
   world.request('node03', 'stop', 'chainfire.service');
   await screen.until(`✖ ${lostQuorum('Chainfire')}`, 5000);
 });

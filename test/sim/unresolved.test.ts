@@ -53,7 +53,7 @@ it('an action without a result is shown even after the audit log was rotated', a
   await screen.press('4');
   await screen.until(/outcome not known/u);
   await screen.press('1', '/', 'iam', 'enter', 'g', 'right', 'down', 'down', 'r');
-  await screen.until(/recent .*restarted iam@node02 2 min ago: no outcome yet/u);
+  await screen.until(/! .*restarted iam@node02 2 min ago: no outcome yet/u);
 });
 
 it('an unfinished action of another live console is shown as running until that console records its result', async () => {

@@ -5,8 +5,6 @@
 import { RETRY_AFTER_MS } from '../../diagnose/clues/failed-attempts.ts';
 import { isGoodOutcome, STARTING_VERBS } from '../../model/actions/verbs.ts';
 import type { FailedAttempt } from '../../model/attempt-schema.ts';
-import type { NodeName } from '../../model/inventory.ts';
-import type { ResultObservation } from '../../model/observation.ts';
 import { type AuditEntry, type ClusterDescription, isAboutMachineOf, recordedTarget } from './records.ts';
 
 /** The outcomes that show that the action itself has failed, unlike a refusal or a lost result. */
@@ -41,20 +39,4 @@ export const failedAttemptsIn = (
       before: new Map([...units, ...starts].map((unit) => [unit, previousRuns.get(unit) ?? ''])),
     };
   });
-};
-
-/**
- * Returns one observation for each node with attempts. The `previousNodes` had attempts before, and get an empty
- * observation if they have none now, which clears the old ones.
- */
-export const failedAttemptObservations = (
-  attempts: readonly FailedAttempt[],
-  previousNodes: Iterable<NodeName> = [],
-): readonly ResultObservation<'failedAttempts'>[] => {
-  const byNode = Map.groupBy(attempts, ({ target }) => target.node);
-  return [...new Set([...byNode.keys(), ...previousNodes])].map((node) => ({
-    kind: 'failedAttempts',
-    node,
-    response: byNode.get(node) ?? [],
-  }));
 };

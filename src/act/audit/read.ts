@@ -54,6 +54,7 @@ const endOf = (fields: Fields, atMs: number): AuditEnd => ({
   exitCode: asNumber(fields.exitCode),
   durationMs: asNumber(fields.durationMs),
   runs: asTextMap(fields.runs),
+  ...(fields.leftDrained !== undefined && { leftDrained: asTextList(fields.leftDrained) }),
   interrupted: fields.interrupted === true,
 });
 
@@ -88,6 +89,7 @@ const entryOf = (fields: Fields, id: string, atMs: number): AuditEntry => {
     starts: asTextList(fields.starts),
     expectedMs: asNumber(fields.expectedMs) ?? 0,
     previousRuns: asTextMap(fields.previousRuns),
+    ...(fields.drains !== undefined && { drains: asTextList(fields.drains) }),
     untilMs: asNumber(fields.untilMs),
     ...(fields.cause === undefined ? {} : { cause: asText(fields.cause) }),
   };

@@ -6,6 +6,7 @@
 
 import type { ActionOutcome, ActionTarget, Plan, QuorumForecast, Verb } from '../../model/action.ts';
 import { verbs } from '../../model/actions/verbs.ts';
+import type { ConfigTestResult } from '../../model/config-test.ts';
 import type { Inventory, NodeName } from '../../model/inventory.ts';
 import { nodeByName } from '../../model/lookup.ts';
 import { unproved } from '../../model/planned-change.ts';
@@ -127,6 +128,10 @@ export type AuditRecord =
       readonly expectedMs: number;
       /** The InvocationIDs of all affected units before the command: empty if never run, absent if not known. */
       readonly previousRuns: Invocations;
+      readonly configTests?: readonly ConfigTestResult[];
+      /** The names of the servers that the action drains or puts back, and the commands that do so. */
+      readonly drains?: readonly string[];
+      readonly drainCommands?: readonly string[];
     })
   | (ActionCommon & {
       readonly phase: 'outcome';
@@ -137,6 +142,8 @@ export type AuditRecord =
       readonly durationMs: number;
       /** The runs that the action started. */
       readonly runs?: Invocations;
+      /** Those of the intent's `drains` that were not put back. */
+      readonly leftDrained?: readonly string[];
       /** The command was sent, but the console closed before the action ended. */
       readonly interrupted?: true;
     });
@@ -158,6 +165,8 @@ export type AuditEnd = {
   readonly exitCode?: number;
   readonly durationMs?: number;
   readonly runs: ReadonlyMap<UnitName, string>;
+  /** The names of the servers that were not put back into their load balancers. */
+  readonly leftDrained?: readonly string[];
   /** The console closed before the action ended. */
   readonly interrupted: boolean;
 };
@@ -242,6 +251,8 @@ export type AuditEntry = RecordIdentity & {
   readonly starts: readonly UnitName[];
   readonly expectedMs: number;
   readonly previousRuns: ReadonlyMap<UnitName, string>;
+  /** The names of the servers that the action drains or puts back. */
+  readonly drains?: readonly string[];
   /** When the maintenance window expires. */
   readonly untilMs?: number;
   readonly cause?: string;

@@ -17,6 +17,8 @@ export type ActionEnd = {
   readonly exitCode?: number;
   /** The command was sent, but the console stopped watching before the action ended. */
   readonly isAbandoned?: true;
+  /** The names of the servers that the action has not put back into their load balancers. */
+  readonly leftDrained?: readonly string[];
 };
 
 export const ABANDONED: ActionEnd = {

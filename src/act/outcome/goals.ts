@@ -15,6 +15,7 @@ import {
   hasJob,
   hasTimedOut,
   isDownForGood,
+  isEnabled,
   isFailing,
   isInactive,
   isMissing,
@@ -149,6 +150,23 @@ export const GOALS: Readonly<Record<Verb, (action: SentAction) => Goal>> = {
     isReached: (unit) => !unit.needsReload,
     unreached: 'still differs from its unit file',
     success: () => 'unit files read: systemd has what is on disk',
+  }),
+  enable: stateGoal({
+    isReached: isEnabled,
+    unreached: 'still disabled',
+    success: () => 'enabled: it starts at every boot',
+  }),
+  // The runner puts the server back once this goal is reached.
+  undrain: (action) => ({
+    ...healthGoal(
+      action,
+      action.plan.units.filter(
+        (unit) =>
+          isRunning(readableUnitIn(action.snapshotBefore, unit)) || action.plan.target.kind !== 'node',
+      ),
+      '',
+    ),
+    conclude: () => succeeded('it passes its checks'),
   }),
   thaw: stateGoal({
     isReached: (unit) => !unit.isFrozen && !unit.isSuspended,

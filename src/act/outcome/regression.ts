@@ -3,6 +3,7 @@
  * and its worker processes. Health checks query only some ports, and a program may pass them while all its work fails.
  */
 
+import { failedReloadsOn } from '../../diagnose/signals/after-actions.ts';
 import { pause } from '../../lib/pause.ts';
 import { bestErrorMessage } from '../../logs/deciding-line.ts';
 import { isAboutRequest, isError, isErrorText, reportsFailure } from '../../logs/error-line.ts';
@@ -29,6 +30,8 @@ import { createRequestVerifier } from './requests.ts';
 const FIRST_EPHEMERAL_PORT = 32_768;
 /** The pause between two inspections. Errors that belong to a normal start have ended after this time. */
 const SETTLE_MS = 5000;
+/** An error that was also logged within this time before a reload is not taken for its result, ms. */
+const RECURRING_MS = 60_000;
 const QUOTE_CHARS = 120;
 const COMPARED_VERBS: readonly Verb[] = ['restart', 'rerun', 'reload'];
 
@@ -55,9 +58,13 @@ const socketText = ({ protocol, address, port }: ListeningSocket): string =>
 const templatesOf = (lines: readonly LogLine[] = []): ReadonlySet<string> =>
   new Set(recordsOf(lines.toReversed()).map(({ text }) => templateOf(text)));
 
-/** Returns the errors of `after` that resemble no record of `before`, oldest first. Both lists are newest first. */
-const newErrors = (before: readonly LogLine[], after: readonly LogLine[]): readonly LogRecord[] => {
-  const knownTemplates = templatesOf(before);
+/** Returns the errors logged after `before` that resemble no record of `usual`, oldest first. Lists are newest first. */
+const newErrors = (
+  before: readonly LogLine[],
+  after: readonly LogLine[],
+  usual = before,
+): readonly LogRecord[] => {
+  const knownTemplates = templatesOf(usual);
   const sinceMs = before[0]?.atMs ?? 0;
   return recordsOf(after.toReversed()).filter(
     (record) =>
@@ -119,7 +126,10 @@ const workersOf = (mainPid: number, { processes }: Inspection): readonly [number
  * Returns the result that the workers or the log prove for a reload; undefined if they prove nothing. Pools start
  * workers on demand, so the old workers must be gone too, unless a new one names their pids, as with HAProxy's `-sf`.
  */
-const reloadEvidence = (mainPid: number, before: Inspection, current: Inspection): ActionEnd | undefined => {
+const reloadEvidence = (
+  { mainPid, inspection: before, hasFailedBefore }: Baseline,
+  current: Inspection,
+): ActionEnd | undefined => {
   const oldWorkers = new Map(workersOf(mainPid, before));
   const workers = workersOf(mainPid, current);
   const newCommandLines = workers.flatMap(([pid, args]) => (oldWorkers.has(pid) ? [] : args));
@@ -128,7 +138,11 @@ const reloadEvidence = (mainPid: number, before: Inspection, current: Inspection
   const areOldWorkersReplaced = remainingOldWorkers.every(([pid]) => newArguments.has(`${pid}`));
   if (oldWorkers.size > 0 && newCommandLines.length > 0 && areOldWorkersReplaced)
     return { outcome: 'succeeded', message: 'reloaded: it has new workers, and is healthy' };
-  const errors = newErrors(before.lines ?? current.lines ?? [], current.lines ?? []);
+  const linesBefore = before.lines ?? current.lines ?? [];
+  // An earlier reload may have logged the same error, so only one that the program logs all the time is ignored.
+  const newestMs = current.lines?.[0]?.atMs ?? 0;
+  const usualLines = hasFailedBefore ? [] : linesBefore.filter(({ atMs }) => newestMs - atMs < RECURRING_MS);
+  const errors = newErrors(linesBefore, current.lines ?? [], usualLines);
   const message = bestErrorMessage(
     errors.filter(
       (record) => reportsFailure(record) && !isAboutRequest(record.text) && reportsFailedReload(record.text),
@@ -156,6 +170,8 @@ type Baseline = {
   readonly units: readonly UnitName[];
   /** The main process of a unit that is reloaded; otherwise 0. */
   readonly mainPid: number;
+  /** The unit's last reload has failed. */
+  readonly hasFailedBefore: boolean;
   readonly leaderCount: number;
   readonly inspection: Inspection;
   readonly inspectUnits: () => Promise<Inspection>;
@@ -202,7 +218,7 @@ const compareWithBaseline = async (
     if (signal.aborted) return ABANDONED;
     const before = comparableInspection(baseline);
     const regression = regressionOf(units, before, previous, current);
-    const end = (plan.verb === 'reload' && reloadEvidence(mainPid, baseline.inspection, current)) || success;
+    const end = (plan.verb === 'reload' && reloadEvidence(baseline, current)) || success;
     if (end.outcome === 'failed') return end;
 
     const hasTimedOut = options.clock.activeMs() >= deadlineMs;
@@ -245,7 +261,20 @@ export const beginComparison = async (
     sockets: undefined,
     lines: undefined,
   };
-  const baseline: Baseline = { options, plan, signal, units, mainPid, leaderCount, inspection, inspectUnits };
+  const hasFailedBefore = failedReloadsOn(options.cluster(), plan.target.node).some(
+    ({ unit }) => unit === plan.unit,
+  );
+  const baseline: Baseline = {
+    options,
+    plan,
+    signal,
+    units,
+    mainPid,
+    hasFailedBefore,
+    leaderCount,
+    inspection,
+    inspectUnits,
+  };
   const verifyRequests = createRequestVerifier(options, signal);
   const verifyClients = createClientVerifier(options, plan, signal);
   return async (success, onProgress) => {

@@ -1,6 +1,6 @@
 /** Verifies an action with the real requests in the access logs, which may fail although every health check passes. */
 
-import { INTERVAL_MS } from '../../analyse/request-history.ts';
+import { INTERVAL_MS } from '../../analyse/request-series.ts';
 import { silentServices } from '../../diagnose/detectors/traffic.ts';
 import type { FailingRequests } from '../../diagnose/signals/requests.ts';
 import {
@@ -61,6 +61,20 @@ export const awaitsRequests = (cluster: Cluster, sinceMs: number): boolean =>
     return perSecond > 0 && (atMs < sinceMs + INTERVAL_MS / 2 || isUndecided);
   });
 
+/** Waits until the access logs show how requests fare after a change that ended at `endedMs`. Never rejects. */
+export const awaitAccessLogs = async (
+  { cluster, clock }: Pick<RunnerOptions, 'cluster' | 'clock'>,
+  endedMs: number,
+  signal: AbortSignal,
+  onProgress: (message: string) => void,
+): Promise<void> => {
+  const untilMs = clock.activeMs() + REQUESTS_WAIT_MS;
+  while (awaitsRequests(cluster(), endedMs) && clock.activeMs() < untilMs && !signal.aborted) {
+    onProgress('healthy, waiting for the access logs to show the result');
+    await pause(1000, signal);
+  }
+};
+
 /**
  * Notes which requests fail before an action. The returned function waits for the requests after its success, and adds
  * what they show to the result. Failures that existed before may have another cause, so they do not fail the action.
@@ -73,12 +87,8 @@ export const createRequestVerifier = (
   return async (end: ActionEnd, onProgress: (message: string) => void): Promise<ActionEnd> => {
     if (!isGoodOutcome(end.outcome)) return end;
     const endedMs = clock.now();
-    const untilMs = clock.activeMs() + REQUESTS_WAIT_MS;
-    while (awaitsRequests(cluster(), endedMs) && clock.activeMs() < untilMs) {
-      onProgress('healthy, waiting for the access logs to show the result');
-      await pause(1000, signal);
-      if (signal.aborted) return ABANDONED;
-    }
+    await awaitAccessLogs({ cluster, clock }, endedMs, signal, onProgress);
+    if (signal.aborted) return ABANDONED;
     // The first reading after the action may still count requests that failed during it.
     const newFailures = worsenedRequestsText(cluster(), before, endedMs + INTERVAL_MS);
     if (newFailures !== undefined)

@@ -54,6 +54,10 @@ const progressOf = ({ atMs, user, writer, end }: AuditEntry, host: string, nowMs
   return { phase: 'done', endedAtMs: nowMs, outcome: 'unknown', message };
 };
 
+/** Whether the console of an entry still works on its action. `host` is this machine. */
+export const isUnderWay = (entry: AuditEntry, host: string, nowMs: number): boolean =>
+  progressOf(entry, host, nowMs).phase !== 'done';
+
 /** Starts watching at once. A missing file is not an error. */
 export const watchUnresolved = (options: UnresolvedOptions) => {
   const { file, topology, inventory, clock, self } = options;

@@ -231,6 +231,15 @@ export const unitsStartedBy = (input: ActionContext & AffectedUnits): readonly U
     : []),
 ];
 
+/** Whether the action must begin with a daemon-reload, because it would start or reload a unit by an outdated file. */
+export const needsDaemonReload = (
+  { verb, customCommand, snapshot }: ActionContext,
+  { units, propagatesTo, starts }: AffectedUnits,
+): boolean =>
+  customCommand === undefined &&
+  (verbs[verb].needsHealth === true || verb === 'reload') &&
+  [...units, ...propagatesTo, ...starts].some((unit) => unitIn(snapshot, unit)?.needsReload);
+
 /** Returns the units that require any of `units`, nearest first. */
 const dependantsOf = (input: ActionContext, units: readonly UnitName[]): readonly UnitName[] => {
   const isOnNode = (unit: UnitName): boolean => installedOnNode(input, [unit]).length > 0;

@@ -5,7 +5,7 @@
  */
 
 import { loggedBackends } from '../../diagnose/signals/log-errors.ts';
-import type { Pool, PoolServer } from '../../model/backends.ts';
+import type { BalancerPools, BalancerRuntime, Pool, PoolServer } from '../../model/backends.ts';
 import { serversOf } from '../../model/checks/kinds.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
@@ -16,6 +16,7 @@ import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
 import type { Service } from '../../model/topology.ts';
 import { isLoopbackAddress } from '../../model/traffic.ts';
 import { isUp } from '../../model/unit-state.ts';
+import { reloadedBalancers } from './balancer-reload.ts';
 
 /** Limits the commands that one action causes in a large cluster. */
 const MAX_BALANCERS = 4;
@@ -28,6 +29,10 @@ export type PoolMembership = {
   readonly front: InstanceState;
   /** `drained` includes maintenance. With `unread`, the balancer's log could not be read. */
   readonly state: 'in-use' | 'backup' | 'drained' | 'down' | 'unread';
+  readonly balancer: Balancer;
+  readonly backend: Pool;
+  readonly server: PoolServer;
+  readonly runtime: BalancerRuntime | undefined;
 };
 
 /** Returns the instance, and the proxies on its node that pass requests to it. */
@@ -62,16 +67,29 @@ export const balancerNodesFor = (
   cluster: Cluster,
   changes: readonly PlannedChange[],
 ): ReadonlySet<NodeName> => {
-  const fronts = changesOfKind(changes, 'restart', 'stop', 'kill', 'reload', 'daemon-reload')
+  const mayEndDrain = changesOfKind(changes, 'start', 'undrain').filter(
+    ({ node }) => cluster.facts.leftDrained.get(node)?.length,
+  );
+  const fronts = [
+    ...changesOfKind(changes, 'restart', 'stop', 'kill', 'reload', 'daemon-reload'),
+    ...mayEndDrain,
+  ]
     .flatMap(({ node, unit }) => instancesWithUnits(cluster, node, [unit]))
     .filter(({ service }) => membersOf(cluster, service).length > 1)
     .flatMap((instance) => withLocalProxies(cluster, instance));
   const balancers = fronts.length === 0 ? [] : possibleBalancers(cluster, fronts);
-  return new Set(balancers.map(({ instance }) => instance.node));
+  const instances = [
+    ...balancers.map(({ instance }) => instance),
+    ...reloadedBalancers({ cluster, changes }),
+  ];
+  return new Set(instances.map(({ node }) => node));
 };
 
-const poolsOf = ({ facts }: Cluster, { service, instance }: Balancer): readonly Pool[] | undefined =>
-  facts.pools.get(instance.node)?.find(({ unit }) => unit === service.unit)?.pools;
+const readingOf = ({ facts }: Cluster, { service, instance }: Balancer): BalancerPools | undefined =>
+  facts.pools.get(instance.node)?.find(({ unit }) => unit === service.unit);
+
+const poolsOf = (cluster: Cluster, balancer: Balancer): readonly Pool[] | undefined =>
+  readingOf(cluster, balancer)?.pools;
 
 /** Returns a test of whether a server of the balancer is this instance. */
 const serverMatcher = (cluster: Cluster, balancer: Balancer, instance: InstanceState) => {
@@ -105,13 +123,20 @@ const stateOf = (
   pool: Pool,
   server: PoolServer,
 ): PoolMembership['state'] => {
-  if (server.isDisabled || isDrainedOnStatsPage(cluster, balancer, pool, server)) return 'drained';
+  const { live } = server;
+  if (
+    live ? live.admin !== 'ready' : server.isDisabled || isDrainedOnStatsPage(cluster, balancer, pool, server)
+  )
+    return 'drained';
   const backends = balancer.service.logsBackends ? loggedBackends(cluster, balancer.instance) : [];
-  if (backends === undefined) return 'unread';
+  if (backends === undefined && !live?.isUp) return 'unread';
   const unusable = backends
-    .find(({ name }) => name === pool.name)
+    ?.find(({ name }) => name === pool.name)
     ?.unusable.find(({ name }) => name === server.name);
-  if (unusable !== undefined) return unusable.state === 'down' ? 'down' : 'drained';
+  // The log is read later than the runtime API, and may still end with the drain of the previous step.
+  const isOutdated =
+    live?.isUp && (unusable?.sinceMs ?? 0) < (readingOf(cluster, balancer)?.runtime?.atMs ?? 0);
+  if (unusable !== undefined && !isOutdated) return unusable.state === 'down' ? 'down' : 'drained';
   return server.isBackup ? 'backup' : 'in-use';
 };
 
@@ -128,6 +153,10 @@ const membershipsAt = (
       pool: `${balancerName(balancer)} (${pool.name})`,
       front,
       state: stateOf(cluster, balancer, pool, server),
+      balancer,
+      backend: pool,
+      server,
+      runtime: readingOf(cluster, balancer)?.runtime,
     })),
   );
 };

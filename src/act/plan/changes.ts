@@ -20,7 +20,15 @@ import { isJobType, propagate } from '../../model/propagation.ts';
 import { serviceByUnit } from '../../model/topology/graph.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { awaitsActivation, isDownForGood, unitIn, withWatchedAlias } from '../../model/unit-state.ts';
-import { type ActionContext, type AffectedUnits, type NodeFacts, unitsStartedBy } from './affected-units.ts';
+import {
+  type ActionContext,
+  type AffectedUnits,
+  type NodeFacts,
+  needsDaemonReload,
+  unitsStartedBy,
+} from './affected-units.ts';
+import { configTestOf } from './config-tests.ts';
+import { touchedUnits } from './conflicts.ts';
 import { rebootChanges } from './reboot.ts';
 import { unreadHazard } from './unchecked.ts';
 import { unitList } from './unit-names.ts';
@@ -90,7 +98,10 @@ const withSystemdJobs = (
 };
 
 /** Returns a change for each other unit whose file was edited, because a daemon-reload applies all of them. */
-const otherChangedUnits = ({ snapshot, node }: NodeFacts, { units }: AffectedUnits): readonly UnitChange[] =>
+const otherChangedUnits = (
+  { snapshot, node }: NodeFacts,
+  units: readonly UnitName[],
+): readonly UnitChange[] =>
   (snapshot?.units ?? [])
     .filter(({ unit, needsReload }) => needsReload && !units.includes(unit))
     .map(({ unit }) => ({ kind: 'daemon-reload', node, unit, origin: 'systemd' }));
@@ -102,13 +113,16 @@ const systemctlChanges = (
   facts: NodeFacts,
 ): readonly PlannedChange[] => {
   if (context.verb === 'daemon-reload')
-    return [...topologyChanges(context, affected), ...otherChangedUnits(facts, affected)];
+    return [...topologyChanges(context, affected), ...otherChangedUnits(facts, affected.units)];
   // The settings of the boot target are read only for a bring-up, so they are missing until its plan is shown.
   const roots =
     context.verb === 'bring-up'
       ? [...affected.starts, ...affected.units.filter((unit) => facts.settings?.has(unit))]
       : affected.units;
-  return withSystemdJobs(facts, topologyChanges(context, affected), roots, verbs[context.verb].change);
+  return [
+    ...withSystemdJobs(facts, topologyChanges(context, affected), roots, verbs[context.verb].change),
+    ...(needsDaemonReload(context, affected) ? otherChangedUnits(facts, touchedUnits(affected)) : []),
+  ];
 };
 
 /**
@@ -140,6 +154,9 @@ const withStartObstacle = ({ cluster, topology, node }: NodeFacts, change: Plann
   const isMeantToRun = change.origin === 'named' || serviceByUnit(topology, change.unit) !== undefined;
   const condition = isMeantToRun && cluster.facts.conditions.get(node)?.get(change.unit);
   if (condition) return { ...change, staysDown: `${condition} is not met` };
+  const test = change.origin === 'reboot' ? configTestOf(cluster, change) : undefined;
+  if (test?.state === 'failed')
+    return { ...change, staysDown: `its configuration has an error: ${test.detail}` };
   const failure = predictedRestartFailure(cluster, node, change.unit);
   return failure === undefined ? change : { ...change, staysDown: `it ${reasonText(failure)}` };
 };

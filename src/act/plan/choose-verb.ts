@@ -4,6 +4,7 @@
  */
 
 import type { ActionTarget, Verb } from '../../model/action.ts';
+import { targetName } from '../../model/actions/action-name.ts';
 import { rightsRefusals } from '../../model/actions/permissions.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { subjectUnit } from '../../model/lookup.ts';
@@ -29,6 +30,7 @@ const BRING_UP: ChosenVerb = {
   verb: 'bring-up',
   why: 'it starts all that should run on the node, first-boot steps too',
 };
+const UNDRAIN: ChosenVerb = { verb: 'undrain', why: 'it runs, but an earlier action has left it drained' };
 
 /** Returns the verb that suits the target better than the requested one, if there is one. */
 const betterVerb = (cluster: Cluster, requested: Verb, target: ActionTarget): ChosenVerb | undefined => {
@@ -36,6 +38,15 @@ const betterVerb = (cluster: Cluster, requested: Verb, target: ActionTarget): Ch
   const isJob = unit !== undefined && isTriggeredOneshot(unit);
   if (requested === 'restart') return target.kind === 'step' || isJob ? ONE_SHOT : undefined;
   if (requested !== 'start') return undefined;
+  const isDrained = cluster.facts.leftDrained
+    .get(target.node)
+    ?.some((server) => targetName(server.target) === targetName(target));
+  if (
+    isDrained &&
+    (target.kind === 'node' || isUp(unit)) &&
+    runGuard(cluster, { verb: 'start', target }).refusals.length > 0
+  )
+    return UNDRAIN;
   if (target.kind === 'node') {
     // A bring-up leaves a failed service down. A start by name resets it first.
     const { context, affected } = runGuard(cluster, { verb: 'start', target });

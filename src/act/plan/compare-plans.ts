@@ -10,6 +10,7 @@ import { changedUnits, interruptedUnits } from '../../model/planned-change.ts';
 import { sentenceList } from '../../model/text/phrases.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { unprovedTexts } from './change-text.ts';
+import { acceptsInterruption } from './drains.ts';
 import { concurrentActionsSentence, isHigherRisk, riskTexts } from './risk.ts';
 import { isPassive } from './unit-names.ts';
 
@@ -71,6 +72,24 @@ const newlyUnproved = (current: Plan, confirmed: Plan): readonly string[] => {
   return unprovedTexts([{ ...current, changes }]).map((text) => `${text}: check the plan again`);
 };
 
+/** Reports that requests would fail, unless the operator has been told so, or has accepted an interruption. */
+const newlyUndrained = (current: Plan, confirmed: Plan): readonly string[] => {
+  if (confirmed.undrained !== undefined || acceptsInterruption(confirmed)) return [];
+  // Only the confirmed drains are performed.
+  const unconfirmed = (current.drains ?? [])
+    .filter(({ name, isLeftOver }) => !isLeftOver && !confirmed.drains?.some((one) => one.name === name))
+    .map(({ name }) => `${name} would have to be drained first`);
+  const obstacles = confirmed.drains === undefined ? [] : (current.undrained ?? []);
+  return [...unconfirmed, ...obstacles].map((reason) => `${reason}: check the plan again`);
+};
+
+/** Reports a configuration test that had passed when the plan was confirmed, and cannot run now. */
+const newlyUntested = (current: Plan, confirmed: Plan): readonly string[] =>
+  (current.configTests ?? [])
+    .filter(({ state }) => state === 'not-run')
+    .filter(({ unit }) => confirmed.configTests?.some((one) => one.unit === unit && one.state === 'passed'))
+    .map(({ unit, detail }) => `the configuration of ${unit} could not be tested again: ${detail}`);
+
 /** Returns one sentence for each objection; empty if the confirmation still holds. */
 export const objectionsSinceConfirmation = (
   confirmed: Plan,
@@ -87,6 +106,8 @@ export const objectionsSinceConfirmation = (
     // A new warning also raises the risk, which need not be reported twice.
     ...(newWarnings.length > 0 ? newWarnings : riskObjections(current, confirmed, nowMs)),
     ...newlyUnproved(current, confirmed),
+    ...newlyUndrained(current, confirmed),
+    ...newlyUntested(current, confirmed),
     ...additionalUnits('stop', stoppedUnits, [
       ...interruptedUnits(confirmed.changes),
       ...confirmed.propagatesTo,

@@ -8,6 +8,7 @@ import type { ActionRequest, UnitLeftDown } from '../../model/action.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import { type Verb, type VerbSpec, verbs } from '../../model/actions/verbs.ts';
 import type { NodeName } from '../../model/inventory.ts';
+import { READ_ONLY_UNITS } from '../../model/load-faults.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import type { UnitName } from '../../model/topology.ts';
 import {
@@ -16,6 +17,7 @@ import {
   hasFailed,
   hasJob,
   isActivating,
+  isDisabled,
   isDownForGood,
   isFailing,
   isIdle,
@@ -146,6 +148,11 @@ export const REQUIRED_STATES: Readonly<Record<NonNullable<VerbSpec['requiredStat
   known: simpleState((unit) => !isUnreadable(unit), 'known to systemd'),
   alive: simpleState((unit) => isUp(unit) || isStopping(unit) || phaseOf(unit) === 'starting', 'running'),
   frozen: simpleState((unit) => unit.isFrozen === true || unit.isSuspended === true, 'frozen or suspended'),
+  disabled: simpleState(
+    (unit) => isDisabled(unit) && !unit.isReadOnly,
+    'disabled',
+    (unit) => (isDisabled(unit) ? `cannot be enabled: ${READ_ONLY_UNITS}` : 'is not disabled'),
+  ),
 };
 
 /**

@@ -258,9 +258,15 @@ const servicesLosingLastInstance = (
   });
 
 /** Whether the unit is part of the operating system, such as sshd, and is not known to be down. */
-const isLiveSystemUnit = ({ cluster, node }: ForecastScope, unit: UnitName): boolean => {
+const isLiveSystemUnit = (
+  { cluster, node }: ForecastScope,
+  unit: UnitName,
+  transition: Transition,
+): boolean => {
   const facts = unitIn(cluster.facts.units.get(node), unit);
-  const { system = false } = serviceAt(cluster, node, unit) ?? {};
+  const { system = false, toleratesRestart } = serviceAt(cluster, node, unit) ?? {};
+  // The rule in system-units.ts decides about such a restart.
+  if (toleratesRestart && transition === 'restart') return false;
   // Nothing runs in a timer, so its restart interrupts nothing.
   return system && !unit.endsWith('.timer') && (facts === undefined || !isOutOfService(facts));
 };
@@ -295,8 +301,10 @@ const riskOf = (
     ...new Set(effects.filter(isNewlyLost).flatMap(({ because }) => because)),
   ];
   if (titles.length > 0) return { kind: 'capability', titles };
-  if (units.some((unit) => isLiveSystemUnit(scope, unit))) return { kind: 'system' };
-  const lostServices = servicesLosingLastInstance(scope, consequences);
+  if (units.some((unit) => isLiveSystemUnit(scope, unit, transition))) return { kind: 'system' };
+  const lostServices = servicesLosingLastInstance(scope, consequences).filter(
+    (name) => !serviceByName(scope.cluster.topology, name)?.toleratesRestart,
+  );
   if (lostServices.length > 0) return { kind: 'last-instance', titles: lostServices };
   if (!leavesDown(transition)) return undefined;
   const losingVotes = quorum.filter(({ now, during }) => during < now);

@@ -33,7 +33,12 @@ import {
   isUnloaded,
   isUserManagerMissing,
 } from '../../model/unit-state.ts';
-import { type ActionContext, type AffectedUnits, newestUnitFacts } from './affected-units.ts';
+import {
+  type ActionContext,
+  type AffectedUnits,
+  needsDaemonReload,
+  newestUnitFacts,
+} from './affected-units.ts';
 import { isIdleAction } from './conflicts.ts';
 import { eligibility, nodeEligibility } from './eligibility.ts';
 
@@ -182,7 +187,10 @@ const transactionRefusal = (input: GuardInput): string[] => {
     names.flatMap((unit) => {
       const facts = newestUnitFacts(input, unit);
       const fault = facts && loadFault(facts);
-      return fault !== undefined && kinds.includes(fault.kind)
+      // The plan begins with a daemon-reload, and the new file may be the correction.
+      const mayBeCorrected =
+        facts?.needsReload && fault?.kind !== 'frozen' && needsDaemonReload(input, input);
+      return fault !== undefined && kinds.includes(fault.kind) && !mayBeCorrected
         ? [`${unit} on ${target.node}: ${fault.message} – ${fault.advice(unit)}`]
         : [];
     });

@@ -25,8 +25,10 @@ import { hasUnit } from '../../model/topology/service-units.ts';
 import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
 import type { Service, UnitName } from '../../model/topology.ts';
 import { isDownForGood, isUp } from '../../model/unit-state.ts';
+import { forgottenDrainHazards } from './balancer-reload.ts';
 import type { ChangeSet } from './changes.ts';
 import { managedHazards } from './cluster-manager-hazards.ts';
+import { drainsOf } from './drains.ts';
 import { oneShotHazards } from './one-shots.ts';
 import { shutdownHazards } from './shutdown.ts';
 import { sideEffectsOf } from './side-effects.ts';
@@ -102,12 +104,33 @@ export const projectAfterStarts = (
     ? withLeadersBack(cluster, instancesWithUnits(cluster, plan.target.node, [...plan.units, ...plan.starts]))
     : cluster;
 
+/** Returns the databases without an election whose member on this node is restarted, and has one of the `roles`. */
+const restartedWithRole = (
+  input: ChangeSet,
+  ...roles: readonly InstanceState['raft'][]
+): readonly Service[] =>
+  interruptedServices({ ...input, changes: changesOfKind(input.changes, 'restart') }).filter(
+    (service) =>
+      replicatesAsynchronously(service) &&
+      service.quorum === undefined &&
+      membersOf(input.cluster, service.name).some(
+        ({ node, raft }) => node === input.node && roles.includes(raft),
+      ),
+  );
+
+/** Says what is not checked before the restart of a replica. Its role does not show how the primary commits. */
+export const replicaEffects = (input: ChangeSet): readonly string[] =>
+  restartedWithRole(input, 'follower').map(
+    ({ name }) => `If ${name} on ${input.node} is a synchronous replica, writes wait until it is back.`,
+  );
+
 /** Warns if the action interrupts a member of a guessed group that lacks a member, or would lose its majority. */
 const probableGroupHazards = (input: HazardInput): readonly string[] => {
   const { cluster, running = [] } = input;
   return interruptedServices(input).flatMap((service) => {
     const port = peerPortOf(service);
-    if (port === undefined) return [];
+    // A known role replaces the guess.
+    if (port === undefined || restartedWithRole(input, 'leader', 'follower').includes(service)) return [];
     const members = membersOf(cluster, service.name);
     const targetMember = members.find(({ node }) => node === input.node);
     if (targetMember === undefined || (targetMember.unit !== undefined && !isUp(targetMember.unit)))
@@ -175,18 +198,23 @@ const isNeededOnNode = ({ topology, clusterNode, changes }: ChangeSet, service: 
 
 /**
  * Warns of a restart with changed files, which may fail, unless enough other instances work and
- * nothing on the node needs this one.
+ * nothing on the node needs this one, or the node gets no requests until it works again.
  */
 const changedFileHazards = (input: ChangeSet): readonly string[] => {
   const { cluster, topology, node, changes } = input;
-  return filesChangedSinceStart(cluster, changes).flatMap(({ unit }) => {
+  const withNewUnitFile = changesOfKind(changes, 'restart').filter(
+    ({ unit }) => unitOn(cluster, node, unit)?.needsReload,
+  );
+  return [...filesChangedSinceStart(cluster, changes), ...withNewUnitFile].flatMap(({ unit }) => {
     const service = serviceByUnit(topology, unit);
-    if (service === undefined) return [];
+    // The rule in system-units.ts decides about the files of such a unit.
+    if (service === undefined || service.toleratesRestart) return [];
     const workingMembers = membersOf(cluster, service.name).filter(canTakeOver);
     // A new file may be the repair of an instance that does not work.
     if (!workingMembers.some((one) => one.node === node)) return [];
+    const isOutOfTraffic = drainsOf({ ...input, running: [] }).drains !== undefined;
     const needed = cluster.services.get(service.name)?.quorum?.needed ?? 1;
-    return workingMembers.length > needed && !isNeededOnNode(input, service)
+    return workingMembers.length > needed && (isOutOfTraffic || !isNeededOnNode(input, service))
       ? []
       : `${unitLabel(unit)} on ${node} would start with changed files, and no other instance takes over if that fails`;
   });
@@ -217,6 +245,7 @@ const HAZARD_FINDERS: readonly ((input: HazardInput) => readonly string[])[] = [
   contentHazards,
   probableGroupHazards,
   changedFileHazards,
+  forgottenDrainHazards,
   lostInRebootHazards,
   nodeDownHazards,
   unknownChangeHazards,

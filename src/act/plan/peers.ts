@@ -3,7 +3,7 @@
  * may be drained, serve other sites, or be another shard with other data. Pure.
  */
 
-import { INTERVAL_MS } from '../../analyse/request-history.ts';
+import { INTERVAL_MS } from '../../analyse/request-series.ts';
 import { canTakeOver } from '../../diagnose/health/serving.ts';
 import { appliesTo } from '../../model/checks/kinds.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';

@@ -40,14 +40,19 @@ import {
   type ActionContext,
   type AffectedUnits,
   affectedUnitsOf,
+  needsDaemonReload,
   newestUnitFacts,
 } from './affected-units.ts';
+import { uncheckedServerEffects } from './balancer-reload.ts';
 import type { ChangeSet } from './changes.ts';
 import { changeSetOf, withUnitsToVerify } from './changes.ts';
+import { configTestRefusals, configTestsOf } from './config-tests.ts';
 import { resolveConflicts, touchedUnits } from './conflicts.ts';
+import { drainsOf, undrainRefusals } from './drains.ts';
+import { estimateMs } from './estimate.ts';
 import { type ForecastScope, forecastChanges } from './forecast.ts';
 import { refusalsFor } from './guard.ts';
-import { hazardsOf } from './hazards.ts';
+import { hazardsOf, replicaEffects } from './hazards.ts';
 import { highestOfRisks, residualRisk } from './risk.ts';
 import { assessChanges } from './safety.ts';
 import { sideEffectsOf } from './side-effects.ts';
@@ -190,6 +195,7 @@ const systemctlCommands = (
   return verbCommands(needsResume ? RESUME : spec, {
     ...commandUnits(context, affected, changeSet, rights), // names, separately
     resetGroups: resettableUnitGroups(rights, startLimitedUnits),
+    needsDaemonReload: needsDaemonReload(context, affected),
     sudo: mode,
     account,
   });
@@ -216,7 +222,8 @@ export const guardedAction = (request: PlanInput) => {
   const affectedByTopology = affectedUnitsOf(context);
   const changeSet = changeSetOf(context, affectedByTopology);
   const affected = withUnitsToVerify(context, affectedByTopology, changeSet);
-  const { effects, refusals: systemdRefusals } = sideEffectsOf(changeSet);
+  const { effects: systemdEffects, refusals: systemdRefusals } = sideEffectsOf(changeSet);
+  const effects = [...systemdEffects, ...replicaEffects(changeSet), ...uncheckedServerEffects(changeSet)];
   const allUnits = touchedUnits(affected);
   const startingUnits = spec.needsHealth ? allUnits : [];
   const privileges = privilegesFor(request, context, affected.units);
@@ -228,6 +235,7 @@ export const guardedAction = (request: PlanInput) => {
   const refusals = [
     ...refusalsFor({ ...context, ...affected, commands, rights, running }),
     ...systemdRefusals,
+    ...configTestRefusals(cluster, changeSet.changes),
   ];
   return { context, affected, changeSet, effects, allUnits, startingUnits, commands, refusals };
 };
@@ -256,7 +264,7 @@ const assess = (request: PlanInput, changeSet: ChangeSet, running: readonly Acti
 
 /** Plans one action. The action may run only if the plan's `refusals` are empty. */
 export const planAction = (request: PlanInput): Plan => {
-  const { verb, target, ssh } = request;
+  const { verb, target, ssh, cluster } = request;
   const spec = verbs[verb];
   const { context, affected, changeSet, effects, allUnits, startingUnits, commands, refusals } =
     guardedAction(request);
@@ -284,21 +292,29 @@ export const planAction = (request: PlanInput): Plan => {
     residualRisk({ ...assessment, target, hazards, concurrentActions }),
   ]);
 
+  const isJob = verb === 'rerun' && firstUnit !== undefined && isRunnableJob(firstUnit);
+  const expectedMs = expectedStartupMs(topology, startingUnits);
+  const configTests = configTestsOf(cluster, changeSet.changes);
+  const draining = drainsOf({ ...changeSet, running: request.running ?? [] });
+
   return {
     verb,
     target,
     ...(request.customCommand && { customCommand: request.customCommand }),
     ...(request.onlyUnits && { onlyUnits: request.onlyUnits }),
-    ...(verb === 'rerun' && firstUnit && isRunnableJob(firstUnit) && { isJob: true }),
+    ...(isJob && { isJob }),
     unit: units[0] ?? topology.firstBoot.ready.unit,
     ...affected, // units, propagatesTo, starts, leavesStopped, leftDown, pending
     commands,
     commandLines: commands.map((command) =>
       manualCommandLine(context.clusterNode ?? { name: target.node }, [command], ssh),
     ),
-    expectedMs: expectedStartupMs(topology, startingUnits),
+    expectedMs,
+    estimatedMs: estimateMs(cluster, { verb, target, ...affected, expectedMs, isJob }),
     ...forecast, // quorum, users, changes
-    refusals,
+    refusals: verb === 'undrain' ? [...refusals, ...undrainRefusals(target, draining)] : refusals,
+    ...(configTests.length === 0 ? {} : { configTests }),
+    ...draining, // drains, undrained
     ...(skips.length === 0 ? {} : { skips }),
     ...(effects.length === 0 ? {} : { effects }),
     ...(hazards.length === 0 ? {} : { hazards }),

@@ -27,12 +27,12 @@ const RISKS: Readonly<Record<Risk['kind'], (titles: readonly string[]) => RiskTe
     sentence: 'This may break the quorum.',
   }),
   capability: (titles) => ({
-    would: `make ${titlesText(titles.map(inSentence))} fail`,
-    sentence: `This makes ${titlesText(titles.map(inSentence))} fail.`,
+    would: `interrupt ${titlesText(titles.map(inSentence))}`,
+    sentence: `This interrupts ${titlesText(titles.map(inSentence))}.`,
   }),
   system: () => ({
     would: 'interrupt a part of the operating system',
-    sentence: 'This is a system unit: the node may be cut off.',
+    sentence: 'This interrupts a part of the operating system.',
   }),
   'last-instance': (titles) => ({
     would: `stop the last working instance of ${titlesText(titles)}`,

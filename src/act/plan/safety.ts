@@ -37,6 +37,7 @@ import { createDownPredicate, type ForecastScope, forecastChanges } from './fore
 import { hasSilentPort, holdsVote } from './member-votes.ts';
 import { isOneShotUnit, oneShotSafety } from './one-shots.ts';
 import { balancerObstacle, peerSafety } from './peers.ts';
+import { systemUnitSafety } from './system-units.ts';
 import { isPassive } from './unit-names.ts';
 
 /** The changes, the other actions that run meanwhile, and the votes that are forecast for that time. */
@@ -173,7 +174,7 @@ const unitStartSafety = (input: SafetyInput, change: UnitChange): Safety => {
 const restartSafety = (input: SafetyInput, change: UnitChange): Safety => {
   const start = unitStartSafety(input, change);
   if (!start.isSafe) return start;
-  const interruption = interruptionSafety(input, change);
+  const interruption = systemUnitSafety(input, change) ?? interruptionSafety(input, change);
   // If nothing is interrupted, the start is what needs a reason.
   return interruption === NOT_RUNNING ? start : interruption;
 };
@@ -196,6 +197,25 @@ const reconfigurationSafety = (input: SafetyInput, change: UnitChange): Safety =
   const quorum = hasVotes ? forecastChanges(inputAsRestart, [asRestart(change)]).quorum : [];
   const safety = interruptionSafety({ ...inputAsRestart, quorum }, change);
   return safety.isSafe ? safety : unproved(`its new configuration may not work, and ${safety.reason}`);
+};
+
+/** Decides whether a reload is safe. It interrupts nothing if the program survives any mistake in its files. */
+const reloadSafety = (input: SafetyInput, change: UnitChange): Safety => {
+  if (memberOf(input, change.unit)?.service.keepsOldConfiguration)
+    return safe('it keeps its old configuration if the new one has an error');
+  return systemUnitSafety(input, change) ?? reconfigurationSafety(input, change);
+};
+
+/** Decides whether the unit may start at every boot. It may be disabled so that a cluster manager decides that. */
+const enableSafety = (input: SafetyInput, { unit }: UnitChange): Safety => {
+  const member = memberOf(input, unit);
+  if (member === undefined) return NOT_WATCHED;
+  if (replicatesAsynchronously(member.service) || isDatabase(member.service))
+    return unproved('a database may be disabled so that it never returns as a second primary');
+  const { reason } = member.instance;
+  return reason?.kind === 'unit-note' && reason.how === 'disabled'
+    ? safe('it runs now, and nothing else would start it after a reboot')
+    : unproved('it is not known to be meant to run on this node');
 };
 
 /** The default of `StartLimitIntervalSec=`. So short a limit ends by itself before anybody could reset it. */
@@ -227,7 +247,11 @@ const safetyOf = (input: SafetyInput, change: PlannedChange): Safety => {
     case 'kill':
       return interruptionSafety(input, change);
     case 'reload':
-      return reconfigurationSafety(input, change);
+      return reloadSafety(input, change);
+    case 'enable':
+      return enableSafety(input, change);
+    case 'undrain':
+      return safe('it gets requests only after it has passed its checks');
     case 'daemon-reload':
       return unitIn(input.snapshot, change.unit)?.needsReload
         ? reconfigurationSafety(input, change)

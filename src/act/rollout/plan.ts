@@ -37,7 +37,7 @@ const GATE_FACTOR = 3;
 const durationMs = (batch: readonly PlannedStep[]): number =>
   Math.max(
     ...[...Map.groupBy(batch, ({ plan }) => plan.target.node).values()].map((steps) =>
-      steps.reduce((sum, { plan }) => sum + plan.expectedMs, 0),
+      steps.reduce((sum, { plan }) => sum + (plan.estimatedMs ?? plan.expectedMs), 0),
     ),
   );
 

@@ -13,6 +13,7 @@ import type { NodeName } from '../../model/inventory.ts';
 import type { Rollout, RolloutStep } from '../../model/rollout.ts';
 import { formatAge } from '../../model/text/durations.ts';
 import { awaitFacts, IDLE } from '../outcome/await-facts.ts';
+import { requestCostText } from '../outcome/request-cost.ts';
 import { awaitsRequests } from '../outcome/requests.ts';
 import { RECOVERING, stepLabel } from '../plan/rollout-text.ts';
 import type { ExecuteOptions, Runner } from '../run/run.ts';
@@ -96,6 +97,7 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
   const isFix = plan.verb === 'fix';
   const failedNodeText = isAdHoc(plan.customCommand) ? 'ended with errors' : 'stopped after a failure';
   const rolloutStartMs = clock.monotonic();
+  const clusterBefore = options.cluster();
   let rollout = initial;
   /** Aborted when a step ends or the operator intervenes, so that the current wait starts over. */
   let interruption = new AbortController();
@@ -126,6 +128,12 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
   const report = (state: Rollout['state'], message: string): void => {
     if (rollout.state !== state || rollout.message !== message) updateRollout({ state, message });
   };
+  /** A fix is left out, because its requests fail in the outage that it repairs. */
+  const withRequestCost = (summary: string): string => {
+    const plans = rollout.steps.map((step) => step.plan);
+    const cost = isFix ? undefined : requestCostText(clusterBefore, options.cluster(), plans, true);
+    return cost === undefined ? summary : `${summary}; ${cost}`;
+  };
   const stoppedEnding = (reason: string): Ending => ({
     state: 'stopped',
     message: stoppedSummary(reason, rollout, options.cluster()),
@@ -133,7 +141,7 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
 
   const doneEnding = (): Ending => ({
     state: 'done',
-    message: doneSummary(rollout, options.cluster(), clock.monotonic() - rolloutStartMs),
+    message: withRequestCost(doneSummary(rollout, options.cluster(), clock.monotonic() - rolloutStartMs)),
   });
 
   /** Marks the step as running, and moves it ahead of the waiting ones. Returns its number, counted from 1. */

@@ -8,9 +8,9 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Action, Plan, RolloutPart } from '../../model/action.ts';
 import { actionName, targetName } from '../../model/actions/action-name.ts';
 import { type CommandOutput, isAdHoc } from '../../model/actions/custom-command.ts';
-import { isGoodOutcome, isNonBlockingVerb } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { pick } from '../../model/collections.ts';
+import { drainCommandLines } from '../../model/drain.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { sentenceList } from '../../model/text/phrases.ts';
 import type { UnitName } from '../../model/topology.ts';
@@ -18,20 +18,19 @@ import type { SshConnection } from '../../observe/ssh/types.ts';
 import { type AuditRecord, recordHeader } from '../audit/records.ts';
 import type { AuditResult } from '../audit-file/audit.ts';
 import type { ActionEnd } from '../outcome/goal.ts';
-import { createGroupVerifier } from '../outcome/groups.ts';
-import { beginComparison, type Comparison } from '../outcome/regression.ts';
+import { beginComparison } from '../outcome/regression.ts';
 import { beginRejoinCheck } from '../outcome/rejoin.ts';
-import { trackAction } from '../outcome/track.ts';
 import { readableUnitIn } from '../outcome/unit-status.ts';
 import { objectionsSinceConfirmation } from '../plan/compare-plans.ts';
+import { configTestsOf } from '../plan/config-tests.ts';
 import { isIdleAction, touchedUnits } from '../plan/conflicts.ts';
 import { planAction } from '../plan/plan.ts';
 import { acceptingUnread } from '../plan/unchecked.ts';
 import { claimAction } from './claim.ts';
 import { checkWithFreshResults, readingLimit, withoutExpiry } from './fresh-results.ts';
+import { NOT_SENT, performAction } from './perform.ts';
 import { policyObjections } from './policy.ts';
 import type { RunnerOptions } from './runner-options.ts';
-import { sendCommands } from './send.ts';
 
 export type ExecuteOptions = {
   /** The operator's reason, for the audit log. */
@@ -66,7 +65,6 @@ type Execution = {
 };
 
 const CHECKING = 'checking the current state of the cluster';
-const NOT_SENT: ActionEnd = { outcome: 'cancelled', message: 'cancelled: nothing was sent' };
 
 const refusal = (objections: readonly string[]): ActionEnd => ({
   outcome: 'refused',
@@ -94,6 +92,18 @@ const invocationsOf = ({ facts }: Cluster, plan: Plan): Readonly<Record<UnitName
       return unit === undefined ? [] : [[name, unit.invocation ?? '']];
     }),
   );
+
+/** Returns the fields of an intent record about the tests that have just run, and about the servers to be drained. */
+const preparationFields = (cluster: Cluster, { changes, drains }: Plan) => {
+  const configTests = configTestsOf(cluster, changes);
+  return {
+    ...(configTests.length > 0 && { configTests }),
+    ...(drains && {
+      drains: drains.map(({ name }) => name),
+      drainCommands: drains.flatMap(drainCommandLines),
+    }),
+  };
+};
 
 export const createRunner = (options: RunnerOptions) => {
   const { inventory, clock, audit } = options;
@@ -220,6 +230,7 @@ export const createRunner = (options: RunnerOptions) => {
     ...auditFields(execution),
     ...pick(execution.action.plan, 'propagatesTo', 'starts', 'expectedMs'),
     previousRuns: invocationsOf(options.cluster(), execution.action.plan),
+    ...preparationFields(options.cluster(), execution.action.plan),
   });
 
   const outcomeRecord = (execution: Execution, end: ActionEnd, startedAtMs: number): AuditRecord => {
@@ -232,71 +243,8 @@ export const createRunner = (options: RunnerOptions) => {
       durationMs: Math.round(clock.monotonic() - startedAtMs),
       exitCode: end.exitCode,
       interrupted: end.isAbandoned,
+      leftDrained: end.leftDrained,
       runs: runs && Object.fromEntries(runs),
-    };
-  };
-
-  /**
-   * Sends the commands, waits for the verb's goal, and then lets the `comparisons` look for regressions. `input` is
-   * the sudo password, if one is needed.
-   */
-  const sendAndVerify = async (
-    execution: Execution,
-    connection: SshConnection,
-    input: string | undefined,
-    comparisons: readonly (Comparison | undefined)[],
-  ): Promise<ActionEnd> => {
-    const { plan } = execution.action;
-    const { signal } = execution.abort;
-    const before = options.cluster().facts.units.get(connection.node);
-    const verifyGroups = createGroupVerifier(options, plan, signal);
-    let sentAt = { wallMs: 0, monotonicMs: 0 };
-    const result = await sendCommands(options, plan, connection, {
-      signal,
-      input,
-      terminate: execution.termination.signal,
-      onOutput: execution.request.onOutput,
-      onCommand: (command, isLast) => {
-        execution.hasSent = true;
-        sentAt = { wallMs: clock.now(), monotonicMs: clock.monotonic() };
-        if (isLast)
-          update(execution, { phase: 'running', message: `${command.join(' ')} runs on ${connection.node}` });
-        else update(execution, { message: 'clearing the start limit' });
-      },
-    });
-    if ('outcome' in result) return result;
-    const { lost: lostResult, lastLine } = result;
-    const { awaitsJobEnd } = execution.request;
-    // With `hasReturned`, the action is only being watched, and no longer makes others on its node be refused.
-    // The job of a timer runs in parallel with other work, just as when its timer starts it.
-    const hasReturned =
-      lostResult === undefined &&
-      (plan.isJob || !isNonBlockingVerb(plan.verb)) &&
-      !plan.customCommand?.reboots;
-    const onProgress = (message: string, stage = message): void =>
-      update(execution, { phase: 'watching', message, stage, ...(hasReturned && { hasReturned }) });
-    const trackedEnd = await trackAction({
-      options,
-      plan,
-      snapshotBefore: before,
-      lostResult,
-      sentAtMs: sentAt.monotonicMs,
-      // A command that did not return may have taken effect at any time since it was sent.
-      sinceMs:
-        lostResult === undefined || plan.customCommand ? clock.now() : Math.min(sentAt.wallMs, clock.now()),
-      signal: awaitsJobEnd ? AbortSignal.any([signal, awaitsJobEnd]) : signal,
-      awaitsJobEnd: awaitsJobEnd !== undefined,
-      onProgress,
-      onRuns: (runs) => update(execution, { runs }),
-    });
-    let end = await verifyGroups(trackedEnd, onProgress);
-    for (const compare of comparisons) {
-      if (compare !== undefined && isGoodOutcome(end.outcome)) end = await compare(end, onProgress);
-    }
-    return {
-      ...end,
-      exitCode: lostResult === undefined ? 0 : lostResult.exitCode,
-      ...(end.outcome === 'succeeded' && { lastLine }),
     };
   };
 
@@ -330,7 +278,7 @@ export const createRunner = (options: RunnerOptions) => {
     const password = needsSudo ? await options.password?.inputFor(connection, signal) : undefined;
     if (password?.ok === false) return refusal([password.message]);
     const limitWait = readingLimit(clock, request.uncheckedNodes);
-    await limitWait(options.readStartConditions?.(plan));
+    await limitWait(options.readStartConditions?.(plan, password?.input));
     const comparisons = await beginComparisons(execution, connection, limitWait);
     const checkAgain = (): Promise<readonly string[]> =>
       checkWithFreshResults(
@@ -350,9 +298,18 @@ export const createRunner = (options: RunnerOptions) => {
       checkAgain,
     });
     if (!claim.ok) return refusal(claim.objections);
-    const end = signal.aborted
-      ? NOT_SENT
-      : await sendAndVerify(execution, connection, password?.input, comparisons);
+    const end = await performAction(options, plan, connection, {
+      ...pick(request, 'onOutput', 'awaitsJobEnd'),
+      signal,
+      terminate: execution.termination.signal,
+      input: password?.input,
+      comparisons,
+      checkAgain,
+      onSend: () => {
+        execution.hasSent = true;
+      },
+      onChange: (change) => update(execution, change),
+    });
     if (end.outcome === 'failed') options.password?.requireVerification(connection.node);
 
     const auditResult = await audit.write(outcomeRecord(execution, end, startedAtMs));

@@ -19,8 +19,11 @@ export type RunnerOptions = {
   readonly audit: Pick<Audit, 'write' | 'writeIf'>;
   /** The actions of other consoles. If absent, only this console's actions are considered. */
   readonly otherConsoles?: OtherConsoles;
-  /** Reads the conditions, settings, files and process titles of the plan's units into the facts. Never rejects. */
-  readonly readStartConditions?: (plan: Plan) => Promise<void>;
+  /**
+   * Reads the conditions, settings, files and process titles of the plan's units into the facts, and tests their
+   * configuration. `sudoInput` is the password, if sudo needs one. Never rejects.
+   */
+  readonly readStartConditions?: (plan: Plan, sudoInput?: string) => Promise<void>;
   /**
    * Reads the ports, processes and logs of units, to compare them before and after a restart. If absent, only health
    * checks count.

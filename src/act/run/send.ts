@@ -21,7 +21,13 @@ import { commandTimeoutMs, type RunnerOptions } from './runner-options.ts';
  * The last command was sent, and its effect has to be verified. `lost` is set unless the command exited with 0.
  * `lastLine` is the last line that a custom command printed.
  */
-type SentCommand = { readonly lost?: LostResult; readonly lastLine?: string };
+type SentCommand = {
+  readonly lost?: LostResult;
+  readonly lastLine?: string;
+};
+
+/** `daemonReloadError` says why the first command has failed, so that systemd has used the old unit file. */
+type SendResult = (ActionEnd | SentCommand) & { readonly daemonReloadError?: string };
 
 /** A kill has failed, but not for lack of rights or of the unit, so some processes may have got the signal. */
 const PARTIAL_KILL = /^Failed to kill unit \S+ (?!Access denied|Interactive|Unit )/mu;
@@ -118,7 +124,7 @@ export const sendCommands = async (
   plan: Plan,
   connection: SshConnection,
   sendOptions: SendOptions,
-): Promise<SentCommand | ActionEnd> => {
+): Promise<SendResult> => {
   const { signal, input, onCommand } = sendOptions;
   if (isAdHoc(plan.customCommand)) {
     onCommand(plan.customCommand.run, true);
@@ -128,6 +134,7 @@ export const sendCommands = async (
     ? customCommandWaitMs(plan.customCommand)
     : commandTimeoutMs(options, plan);
   let sentSoFar = 'nothing was sent';
+  let daemonReloadError: string | undefined;
   for (const [index, command] of plan.commands.entries()) {
     const isLast = index === plan.commands.length - 1;
     onCommand(command, isLast);
@@ -136,8 +143,13 @@ export const sendCommands = async (
     if (plan.customCommand && isCustomExitCode(plan.customCommand, result.exitCode))
       return customCommandResult(plan.customCommand, result);
     if (isLast && result.exitCode !== 0)
-      return systemctlErrorResult(options, plan, connection.node, command, result);
+      return {
+        ...(await systemctlErrorResult(options, plan, connection.node, command, result)),
+        daemonReloadError,
+      };
+    if (verbOf(command) === 'daemon-reload' && result.exitCode !== 0)
+      daemonReloadError = failureSummary(plan, command, result.exitCode, result.stderr);
     sentSoFar = `only ${verbOf(command)} ran`;
   }
-  return {};
+  return daemonReloadError === undefined ? {} : { daemonReloadError };
 };

@@ -1,6 +1,6 @@
 /**
- * Opens an interactive ssh shell on a node. A shell can change everything, so it needs the same permission as an
- * action, and its start and end are written to the audit log.
+ * Opens an interactive ssh shell, or an editor, on a node. Either can change everything, so it needs the same
+ * permission as an action, and its start and end are written to the audit log.
  */
 
 import type { Clock } from '../../lib/clock.ts';
@@ -46,13 +46,12 @@ export const createShells = (options: ShellsOptions) => {
   let sessionCount = 0;
 
   const endOf = async (
-    node: NodeName,
+    name: string,
     end: ChildEnd,
     tookMs: number,
     route: Extract<ShellRoute, { readonly ok: true }>,
   ): Promise<ShellOutcome> => {
     const durationText = `after ${formatElapsed(tookMs)}`;
-    const name = `shell on ${node}`;
     if (end.kind === 'not-started') return { outcome: 'failed', message: `no ${name}: ${end.reason}` };
     if (end.kind === 'killed')
       return { outcome: 'failed', message: `${name}: ssh was ended by ${end.signal} ${durationText}` };
@@ -63,7 +62,12 @@ export const createShells = (options: ShellsOptions) => {
       : { outcome: 'failed', message: `${name} lost ${durationText}: ${failure.detail}`, exitCode: end.code };
   };
 
-  const openAudited = async (node: NodeName, run: RunInTerminal, reason?: string): Promise<ShellNotice> => {
+  const openAudited = async (
+    node: NodeName,
+    run: RunInTerminal,
+    reason?: string,
+    editor?: readonly string[],
+  ): Promise<ShellNotice> => {
     const [objection] = policyObjections(options, reason);
     if (objection !== undefined) return refusalNotice(objection);
     if (routeTo === undefined) return refusalNotice('ssh is off in the configuration');
@@ -71,25 +75,33 @@ export const createShells = (options: ShellsOptions) => {
     if (!route.ok) return refusalNotice(`no shell on ${node}: ${route.reason}`);
     sessionCount += 1;
     const id = `${new Date(clock.now()).toISOString()}-${process.pid}-shell-${sessionCount}`;
-    const fields = { verb: 'shell', target: node, node, commands: [route.argv] } as const;
+    const argv = editor ? route.argvFor(editor) : route.argv;
+    const name = `${editor ? 'editor' : 'shell'} on ${node}`;
+    const fields = { verb: 'shell', target: node, node, commands: [argv] } as const;
     const record = () => ({ ...recordHeader(id, cluster, clock.now(), reason), ...fields });
     const intentWrite = await audit.write({ phase: 'intent', ...record() });
     if (!intentWrite.ok) return refusalNotice(`no shell: ${intentWrite.problem} – ${intentWrite.remedy}`);
     const startedAtMs = clock.monotonic();
-    const end = await run(route.argv, `plasmatop: shell on ${node}, exit or Ctrl-D to return`);
+    const end = await run(argv, `plasmatop: ${name}, ${editor ? 'close it' : 'exit or Ctrl-D'} to return`);
     const durationMs = Math.round(clock.monotonic() - startedAtMs);
-    const shellOutcome = await endOf(node, end, durationMs, route);
+    const shellOutcome = await endOf(name, end, durationMs, route);
     const outcomeWrite = await audit.write({ phase: 'outcome', ...record(), ...shellOutcome, durationMs });
     const text = outcomeWrite.ok
       ? shellOutcome.message
       : `${shellOutcome.message} (not in the audit: ${outcomeWrite.problem})`;
-    return { text, tone: shellOutcome.outcome === 'ended' ? 'info' : 'bad' };
+    const hasEditFailed = editor !== undefined && shellOutcome.exitCode !== 0;
+    return { text, tone: shellOutcome.outcome === 'ended' && !hasEditFailed ? 'info' : 'bad' };
   };
 
   return {
-    /** Opens a shell with `run`. `reason` is the operator's reason, for the audit log. Never rejects. */
-    open: (node: NodeName, run: RunInTerminal, reason?: string): Promise<ShellNotice> => {
-      const session = openAudited(node, run, reason).finally(() => openSessions.delete(session));
+    /** Opens a shell, or else the command `editor`, with `run`. `reason` is for the audit log. Never rejects. */
+    open: (
+      node: NodeName,
+      run: RunInTerminal,
+      reason?: string,
+      editor?: readonly string[],
+    ): Promise<ShellNotice> => {
+      const session = openAudited(node, run, reason, editor).finally(() => openSessions.delete(session));
       openSessions.add(session);
       return session;
     },

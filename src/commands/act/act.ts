@@ -1,4 +1,4 @@
-/** The commands that change a node: `plasmatop restart`, `start`, `stop` and `systemctl`. */
+/** The commands that change a node: `plasmatop restart`, `reload`, `start`, `stop` and `systemctl`. */
 import type { ActionTarget } from '../../model/action.ts';
 import { canRoll, commandTargets, SYSTEMCTL_VERBS, type Verb, verbs } from '../../model/actions/verbs.ts';
 import {
@@ -149,8 +149,9 @@ const verbCommand = (verb: Verb, specialCases: readonly Row[], examples: readonl
   });
 
 const SYSTEMCTL_HELP: Readonly<Record<(typeof SYSTEMCTL_VERBS)[number], string>> = {
-  reload: 'let a service read its configuration again',
+  reload: 'the same as plasmatop reload',
   'daemon-reload': 'let systemd read its unit files again; also for a NODE',
+  enable: 'let a disabled service start at every boot',
   kill: 'end all processes of a service with SIGKILL',
   thaw: 'resume a frozen or suspended service',
   'reset-failed': 'clear the failed state of a service, a STEP or a NODE',
@@ -172,11 +173,20 @@ export const actionCommands = {
       ],
     ],
   ),
+  reload: verbCommand(
+    'reload',
+    [],
+    [
+      ['plasmatop reload fiberlb --dry-run', 'show the order: one node at a time, until one fails'],
+      ['plasmatop reload fiberlb@node02 --dry-run', 'only test the configuration'],
+    ],
+  ),
   start: verbCommand(
     'start',
     [
       ['a service or step', 'also starts its dependencies'],
       ['a node', 'starts each service and boot step that is down there'],
+      ['a drained server', 'puts it back into its load balancer, if an action has left it drained'],
       ['the job of a timer', 'runs the job now; likewise a unit that is waiting for an automatic restart'],
       FAILED_UNIT,
     ],
@@ -210,7 +220,6 @@ export const actionCommands = {
       targetsSection(['instance', 'step', 'node']),
     ],
     examples: [
-      ['plasmatop systemctl reload fiberlb --dry-run', 'show the order: one node at a time, until one fails'],
       ['plasmatop systemctl daemon-reload node02 --yes', 'after a unit file has changed'],
       ['plasmatop systemctl kill fiberlb@node02 --dry-run', 'show the effects of the kill'],
       ['plasmatop systemctl reset-failed node03 --yes', 'everything that has failed on a node'],

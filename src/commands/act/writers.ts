@@ -101,6 +101,8 @@ const stepJson = ({ plan, role }: PlannedStep) => ({
   role,
   ...pick(plan, 'verb', 'isJob', 'unit', 'units', 'commands', 'commandLines', 'changes'),
   ...pick(plan, 'propagatesTo', 'starts', 'leavesStopped', 'hazards', 'effects'),
+  ...pick(plan, 'configTests', 'undrained', 'estimatedMs'),
+  drains: plan.drains?.map(({ name }) => name),
   concurrentActions: plan.concurrentActions?.map((action) => ({
     ...pick(action, 'id', 'from', 'verb', 'sinceMs', 'hasTimedOut'),
     target: targetName(action.target),

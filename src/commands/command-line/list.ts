@@ -3,7 +3,7 @@ import type { Command } from '../command.ts';
 
 type CommandEntry = { readonly summary: string; readonly load: () => Promise<{ readonly command: Command }> };
 
-const actionLoader = (name: 'restart' | 'start' | 'stop' | 'systemctl') => async () => ({
+const actionLoader = (name: 'restart' | 'reload' | 'start' | 'stop' | 'systemctl') => async () => ({
   command: (await import('../act/act.ts')).actionCommands[name],
 });
 
@@ -12,9 +12,10 @@ const COMMAND_TABLE = {
   status: { summary: 'print the status once', load: () => import('../status/status.ts') },
   logs: { summary: 'print the journals of several nodes, merged by time', load: () => import('../logs.ts') },
   restart: { summary: 'restart a service, step or node and watch it recover', load: actionLoader('restart') },
+  reload: { summary: 'test the configuration of a service, and reload it', load: actionLoader('reload') },
   start: { summary: 'start a service, or all services of a node', load: actionLoader('start') },
   stop: { summary: 'stop a service or node; it stays stopped', load: actionLoader('stop') },
-  systemctl: { summary: 'reload, kill and the other verbs of systemctl', load: actionLoader('systemctl') },
+  systemctl: { summary: 'enable, kill and the other verbs of systemctl', load: actionLoader('systemctl') },
   maintenance: {
     summary: 'add, list or remove maintenance, which silences alerts',
     load: () => import('../maintenance.ts'),

@@ -3,8 +3,14 @@
 import { tmpdir } from 'node:os';
 import type { ChildEnd } from '../../act/run/shell.ts';
 import type { App } from '../../app/app.ts';
+import { readPage } from '../../app/remote-pages/read.ts';
 import type { Screen } from '../../app/terminal/render.tsx';
-import { canLogInAgain } from '../../model/lookup.ts';
+import { isRoot } from '../../model/actions/permissions.ts';
+import { systemctlPrefix } from '../../model/actions/verbs.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import { canLogInAgain, unitOn } from '../../model/lookup.ts';
+import { isUserUnit, systemdName } from '../../model/topology/service-units.ts';
+import type { UnitName } from '../../model/topology.ts';
 import type { EffectHandlers } from '../../state/effects.ts';
 import type { Notice } from '../../state/state.ts';
 import type { StateStore } from '../../state/store.ts';
@@ -20,7 +26,7 @@ import type { ForegroundRunner } from './run-in-foreground.ts';
 const withTerminalHandedOver = async (
   store: StateStore,
   work: (onEnd: (end?: ChildEnd) => void) => Promise<Pick<Notice, 'text' | 'tone'> | undefined>,
-): Promise<void> => {
+) => {
   let hasReturned = false;
   const notice = await work((end) => {
     // ssh exits with 255 when it fails itself.
@@ -30,6 +36,32 @@ const withTerminalHandedOver = async (
   });
   if (!hasReturned) store.dispatch({ kind: 'returned', isSudden: true });
   if (notice !== undefined) store.dispatch({ kind: 'notice', text: notice.text, tone: notice.tone });
+  return notice;
+};
+
+/** On a terminal, sudo may ask for its password. */
+const editCommand = ({ store, config }: App, node: NodeName, unit: UnitName): readonly string[] => {
+  const state = store.getState();
+  const account = isUserUnit(unit) ? (unitOn(state, node, unit)?.account ?? { lingers: false }) : undefined;
+  const needsSudo = account === undefined && config().ssh.sudo && !isRoot(state.facts.rights.get(node));
+  return [
+    ...(needsSudo ? ['sudo'] : []),
+    ...systemctlPrefix({ sudo: 'none', account }),
+    'edit',
+    '--',
+    systemdName(unit),
+  ];
+};
+
+const offerRestart = async (app: App, node: NodeName, service: string): Promise<void> => {
+  const { cluster, remotePage } = app.store.getState();
+  await Promise.all([
+    app.showPlan({ verb: 'restart', target: { kind: 'instance', service, node } }),
+    remotePage &&
+      readPage(remotePage.request, cluster, (name) => app.connections?.connection(name)).then((lines) =>
+        app.store.dispatch({ kind: 'remote-page', remotePage: { ...remotePage, lines } }),
+      ),
+  ]);
 };
 
 /**
@@ -61,10 +93,18 @@ export const foregroundEffectHandlers = (
       });
       return problem === undefined ? undefined : { text: problem, tone: 'bad' };
     }),
-  shell: ({ node, reason }) =>
-    withTerminalHandedOver(app.store, (onEnd) =>
-      app.shells.open(node, (argv, introLine) => foregroundRunner.run(argv, { introLine, onEnd }), reason),
-    ),
+  shell: async ({ node, reason, edit }) => {
+    const editor = edit && editCommand(app, node, edit.unit);
+    const notice = await withTerminalHandedOver(app.store, (onEnd) =>
+      app.shells.open(
+        node,
+        (argv, introLine) => foregroundRunner.run(argv, { introLine, onEnd }),
+        reason,
+        editor,
+      ),
+    );
+    if (edit !== undefined && notice?.tone === 'info') await offerRestart(app, node, edit.service);
+  },
   // The prompt of ssh may time out while a code is being typed, so this end always counts as sudden.
   'log-in': () =>
     withTerminalHandedOver(app.store, async () => {

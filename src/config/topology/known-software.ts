@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import * as z from 'zod';
 import { bootstrapBlock } from '../../model/bootstrap.ts';
 import { formatProblems, type Problem } from '../../model/config-problem.ts';
+import { configTestBlock } from '../../model/config-test.ts';
 import type { Service } from '../../model/topology.ts';
 import { impactBlock, quorumBlock } from '../../model/topology-blocks.ts';
 import { titleRulesBlock } from '../../model/unit-internals.ts';
@@ -74,6 +75,16 @@ const knownSchema = strict({
   limitations: lineSchema.exactOptional(),
   /** What the titles of its processes say about its role and its faults. They apply to the units named in `units`. */
   titles: titleRulesBlock(VALUE_SCHEMAS, SETTING_SCHEMAS.regularExpression).exactOptional(),
+  /** The harmless test of its configuration files. With false, an operator's file turns off the shipped one. */
+  configTest: z
+    .union([z.literal(false), configTestBlock(VALUE_SCHEMAS, SETTING_SCHEMAS.regularExpression)])
+    .exactOptional(),
+  /** A reload ends no open request, and after an error the program keeps running with its old configuration. */
+  keepsOldConfiguration: z.boolean().exactOptional(),
+  /** The program belongs to the operating system. Its description is used for actions, and not for discovery. */
+  system: z.boolean().exactOptional(),
+  /** For a `system` program: its brief absence harms neither other programs nor the access to the node. */
+  toleratesRestart: z.boolean().exactOptional(),
   /** Has the same meaning as in a topology. */
   interchangeable: z.boolean().exactOptional(),
   quorum: quorum.exactOptional(),
@@ -258,23 +269,32 @@ export const loadCustomSoftware = (folders: readonly string[]): readonly Problem
 /** `redis-server@cart.service` → `redis-server`. */
 export const baseName = (unit: string): string => unit.replace(/(?:@.{0,255})?\.[a-z]+$/u, '');
 
+/** All descriptions. Those of the operator come first, and so take precedence. */
+const allSoftware = (): readonly KnownSoftware[] =>
+  customSoftware.length === 0 ? shippedSoftware() : [...customSoftware, ...shippedSoftware()];
+
+/** The part of the operating system that runs as this unit. */
+export const systemSoftware = (unit: string): KnownSoftware | undefined =>
+  allSoftware().find(({ system, units }) => system && units.includes(baseName(unit)));
+
 /** The software that runs as this unit: by the name of the unit, else by the program that it runs. */
 export const knownSoftware = (unit: string, program = ''): KnownSoftware | undefined => {
   const name = baseName(unit);
-  // The operator's descriptions take precedence.
-  const descriptions =
-    customSoftware.length === 0 ? shippedSoftware() : [...customSoftware, ...shippedSoftware()];
+  const descriptions = allSoftware();
   const hasProgram = ({ programs }: KnownSoftware) => programs?.includes(program);
-  const match = descriptions.find(({ units }) => units.includes(name)) ?? descriptions.find(hasProgram);
+  const match =
+    descriptions.find(({ system, units }) => !system && units.includes(name)) ??
+    descriptions.find(hasProgram);
   const base = match?.isOperatorDefined && shippedSoftware().find(hasProgram);
   return base ? mergedVariants.get(match)?.get(base) : match;
 };
 
 /** The fields that a service inherits from its software, and that decide which actions on it are safe. */
-export const safetyTraitsOf = (
-  software: KnownSoftware | undefined,
-): Pick<Service, 'interchangeable' | 'proxySyntax' | 'supportsReplicas'> => ({
+export const safetyTraitsOf = (software: KnownSoftware | undefined): Partial<Service> => ({
   ...(software?.interchangeable && { interchangeable: true }),
   ...(software?.configuration && { proxySyntax: software.configuration }),
   ...(software?.replication === 'async' && { supportsReplicas: true }),
+  ...(software?.configTest && { configTest: software.configTest }),
+  ...(software?.keepsOldConfiguration && { keepsOldConfiguration: true }),
+  ...(software?.toleratesRestart && { toleratesRestart: true }),
 });

@@ -122,6 +122,7 @@ export const repeatedFailure = (cluster: Cluster, target: ActionTarget): Attempt
   const mayWorkNow =
     agoMs >= RETRY_AFTER_MS ||
     hasRebooted ||
+    units.some((unit) => unitOn(cluster, target.node, unit)?.needsReload) ||
     hasWorkedSince(cluster, attempt, units) ||
     hasRelatedUnitComeUp(cluster, attempt, units) ||
     hasChangedFiles(cluster, attempt, units, error);

@@ -1,6 +1,7 @@
 /** Lists all detectors. Add a new one to the `*_DETECTORS` array of the file for its topic, or to `DETECTORS`. */
 
 import type { EvidenceGrade, Finding } from '../../model/finding.ts';
+import { AFTER_ACTION_DETECTORS } from './after-actions.ts';
 import { backendServers } from './backends.ts';
 import { certificate } from './certificate.ts';
 import type { Detector, DetectorDescription } from './detector.ts';
@@ -60,6 +61,7 @@ export const DETECTORS: readonly Detector[] = [
   silentLog,
   firstSigns,
   ...WARNING_DETECTORS,
+  ...AFTER_ACTION_DETECTORS,
   failingSsh,
   nearlyFullDisk,
   ...NOTICE_DETECTORS,

@@ -17,10 +17,10 @@ import { resultText } from './unit-end.ts';
 const waitingText = ({ unit }: WaitingReason): string =>
   unit === undefined ? 'queued by systemd' : `waits for ${unitLabel(unit)}`;
 
-const UNIT_NOTES: Readonly<Record<UnitNoteKind, string>> = {
+export const UNIT_NOTES: Readonly<Record<UnitNoteKind, string>> = {
   'reload-failed': 'reload failed: a restart may fail, too',
   'changed-on-disk': 'unit file changed on disk: needs daemon-reload',
-  disabled: 'disabled: will not start at boot',
+  disabled: 'disabled: will not start at boot (:enable)',
   unreadable: 'systemctl cannot show its unit',
   'until-logout': 'runs only while its account is logged in',
 };

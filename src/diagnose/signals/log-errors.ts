@@ -164,7 +164,8 @@ export const readFailureLog: LogReader = (subject, cluster) => {
   if (unit === undefined || subject.kind === 'service') return {};
   const { lines, isCompared } = newLinesOn(cluster.facts, subject.node, unit.unit);
   const log = errorLine(unit, lines, isCompared);
-  if (!endedByItself(unit, lines)) return { log };
+  // The error is about a unit file that has been edited since.
+  if (!endedByItself(unit, lines) || unit.needsReload) return { log };
   // The state of a full disk is more precise than "no space left on device".
   if (instancesAmong(cluster, [subject])[0]?.reason?.kind === 'host') return { log };
   const { hosts } = cluster.facts;

@@ -5,7 +5,7 @@
  */
 
 import { isMuchSlower } from '../../analyse/request-durations.ts';
-import { INTERVAL_MS } from '../../analyse/request-history.ts';
+import { INTERVAL_MS } from '../../analyse/request-series.ts';
 import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
 import { instanceAt, isSshUp, membersOf, oncePerCluster } from '../../model/lookup.ts';
 import { formatClock, formatLatency } from '../../model/text/durations.ts';

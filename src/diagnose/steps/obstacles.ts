@@ -139,6 +139,8 @@ export const obstacleOf = (
   host?: HostHistory,
   hosts: Iterable<HostHistory> = [],
 ): Obstacle | undefined => {
+  // The unit file has been edited since systemd read it, and the next start loads it. That may be the correction.
+  if (unit.needsReload) return undefined;
   if (!isFailing(unit)) return isIdle(unit) ? finalError(finalRecordsOf(unit, lines)) : undefined;
   if (ranOutOfMemory(unit)) {
     return { why: `it was ${resultText(unit)}`, remedy: memoryRemedy(unit.memory) };

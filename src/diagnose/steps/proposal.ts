@@ -146,11 +146,12 @@ export const actionStep = (
   const restoredInstances = instancesAmong(cluster, [target]);
   // One instance may have another reason than the cause: a disk may be full on one node only.
   const instanceReason = restoredInstances[0]?.reason;
+  const usesNewFile = verbs[verb].needsHealth && unitIn(snapshot, unit)?.needsReload;
   return {
     id: `${verb} ${targetName(target)}`,
     cause: cause.id,
     action: { verb, target },
-    message: `${displayedVerb({ verb, target })} ${verbs[verb].takesNoUnits ? 'for ' : ''}${targetPhrase(target)}`,
+    message: `${displayedVerb({ verb, target })} ${verbs[verb].takesNoUnits ? 'for ' : ''}${targetPhrase(target)}${usesNewFile ? ' with its changed unit file' : ''}`,
     why:
       instanceReason === undefined || instanceReason.kind === cause.reason?.kind
         ? causeText(cause)

@@ -23,7 +23,7 @@ import { skippedBy, unitIn } from '../../model/unit-state.ts';
 import { failedStarts, predictedStartFailure } from '../health/next-start.ts';
 import { hostFaultText } from '../reasons/host-text.ts';
 import { reasonText } from '../reasons/text.ts';
-import { restartWarning } from '../reasons/unit-reasons.ts';
+import { restartWarning, UNIT_NOTES } from '../reasons/unit-reasons.ts';
 
 /** Why a running unit would stay down after a restart; usually undefined. */
 export const predictedRestartFailure = (
@@ -82,7 +82,10 @@ export const startWarning = (plans: readonly Plan[], cluster: Cluster): string |
         reasonText(predictedRestartFailure(cluster, node, unit)) ||
         certificateWarning(instance, cluster) ||
         (instance?.unit?.unit === unit ? instanceWarning(instance) : restartWarning(unitFacts));
-      return warning === undefined ? [] : [`${unitLabel(unit)} on ${node}: ${warning}`];
+      // The plan has a line of its own about the daemon-reload that it begins with.
+      return warning === undefined || warning === UNIT_NOTES['changed-on-disk']
+        ? []
+        : [`${unitLabel(unit)} on ${node}: ${warning}`];
     }),
   );
   const shutdownWarnings = [...nodes.values()].flatMap(({ name, hostFaults }) =>

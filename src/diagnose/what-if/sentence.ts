@@ -39,6 +39,10 @@ type Evidence = Pick<StopEffects, 'affectedServices' | 'isHarmless'>;
 
 const UNKNOWN_IMPACT = 'the impact on users is not known';
 
+/** Leaves out the sentences which say only that an impact is not known. */
+export const knownImpact = (sentences: readonly string[]): readonly string[] =>
+  sentences.filter((sentence) => !sentence.toLowerCase().startsWith(UNKNOWN_IMPACT));
+
 /** Merges the sentences of several forecasts. Beside a known effect, only the remaining impact is unknown. */
 export const combinedImpact = (sentences: readonly string[]): readonly string[] => {
   const knownEffects = sentences.filter((sentence) => sentence !== asSentence(`${UNKNOWN_IMPACT}.`));

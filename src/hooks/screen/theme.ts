@@ -88,6 +88,7 @@ const UNICODE = {
   rule: '─',
   dot: '·',
   caret: '▏',
+  check: '✓',
   spark: ['▁', '▂', '▃', '▄', '▅', '▆', '▇', '█'],
   sparkFailure: '✖',
   /** The area below a curve. Dots are quieter than blocks. */
@@ -113,6 +114,7 @@ const ASCII: Symbols = {
   rule: '-',
   dot: '.',
   caret: '_',
+  check: '+',
   spark: ['_', '_', '.', '.', '-', '-', '=', '#'],
   sparkFailure: 'X',
   area: ['.', ':'],

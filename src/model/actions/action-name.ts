@@ -50,7 +50,7 @@ export const actionTitle = (action: ActionRequest & Pick<Plan, 'isJob'>): string
     return `${isBuiltInReboot(customCommand) ? 'Reboot' : `Run ${customCommand.name} on`} ${target.node}`;
   if (isJob) return `Run ${targetPhrase(target)} now`;
   const { title, onNode, takesNoUnits } = verbs[displayedVerb(action)];
-  return `${title} ${target.kind === 'node' && !takesNoUnits ? NODE_PREFIXES[onNode] : ''}${targetPhrase(target)}`;
+  return `${title} ${target.kind === 'node' && !takesNoUnits && action.verb !== 'undrain' ? NODE_PREFIXES[onNode] : ''}${targetPhrase(target)}`;
 };
 
 /** A unit's name without the suffix `.service`. */

@@ -9,7 +9,7 @@ import type { Rollout, RolloutPlan, RolloutStep } from '../rollout.ts';
 import { targetName } from './action-name.ts';
 
 export const rolloutOfOne = (plan: Plan): RolloutPlan => {
-  const { verb, customCommand, target, quorum, users, expectedMs, refusals, confirmationText, risk } = plan;
+  const { verb, customCommand, target, quorum, users, refusals, confirmationText, risk } = plan;
   const request = { verb, customCommand, targets: [target], name: targetName(target), batch: 1 };
   const order = { steps: [{ plan, role: 'plain' } as const], gated: false, gateMs: 0, why: '', leftOut: [] };
   return {
@@ -17,7 +17,7 @@ export const rolloutOfOne = (plan: Plan): RolloutPlan => {
     ...order,
     quorum,
     users,
-    expectedMs,
+    expectedMs: plan.estimatedMs ?? plan.expectedMs,
     refusals,
     ...(confirmationText && { confirmationText, risk }),
   };

@@ -15,7 +15,15 @@ export type VerbSpec = {
   /** The units that the verb acts on when its target is a whole node. `units` means services and first-boot steps. */
   readonly onNode: 'services' | 'units' | 'boot-target';
   /** The state of a unit in which the verb applies; absent if that is not decided by one state. */
-  readonly requiredState?: 'down' | 'up' | 'failed' | 'reloadable' | 'known' | 'alive' | 'frozen';
+  readonly requiredState?:
+    | 'down'
+    | 'up'
+    | 'failed'
+    | 'reloadable'
+    | 'known'
+    | 'alive'
+    | 'frozen'
+    | 'disabled';
   /** What happens to the units that the command names. The safety checks see this, and not the verb. */
   readonly change: UnitChange['kind'];
   /** The systemctl command, without its units. */
@@ -147,6 +155,27 @@ const specs = {
     pastTense: 'thawed',
     skipsRightsCheck: true,
   },
+  enable: {
+    targets: ['instance'],
+    onNode: 'services',
+    requiredState: 'disabled',
+    change: 'enable',
+    systemctl: ['enable'],
+    title: 'Enable',
+    progressive: 'enabling',
+    pastTense: 'enabled',
+    skipsRightsCheck: true,
+  },
+  /** Puts back a server that an earlier action has left drained. Its commands go to the load balancer. */
+  undrain: {
+    targets: ['instance', 'node'],
+    onNode: 'services',
+    change: 'undrain',
+    systemctl: [],
+    title: 'Undrain',
+    progressive: 'undraining',
+    pastTense: 'undrained',
+  },
   /** Restarts a failed or one-shot unit, after resetting its failed state. */
   rerun: {
     targets: ['instance', 'step'],
@@ -195,16 +224,19 @@ export const verbs: Readonly<Record<Verb, VerbSpec>> = specs;
 
 export const isVerb = (name: string): name is Verb => Object.hasOwn(verbs, name);
 
-/** All verbs including `run`, for the schemas of recordings. */
+/** All verbs including `run` and `undrain`, for the schemas of recordings. */
 export const ALL_VERBS: readonly Verb[] = Object.keys(verbs).filter(isVerb);
 
 /** The verbs of systemctl. Each has an entry in the palette and a rule for sudo. */
-export const VERBS: readonly Exclude<Verb, 'run'>[] = ALL_VERBS.filter((verb) => verb !== 'run');
+export const VERBS: readonly Exclude<Verb, 'run' | 'undrain'>[] = ALL_VERBS.filter(
+  (verb) => verb !== 'run' && verb !== 'undrain',
+);
 
-/** The rarer verbs, which share the command `plasmatop systemctl`. */
+/** The verbs of the command `plasmatop systemctl`. A reload also has a command of its own. */
 export const SYSTEMCTL_VERBS = [
   'reload',
   'daemon-reload',
+  'enable',
   'kill',
   'thaw',
   'reset-failed',
@@ -212,9 +244,10 @@ export const SYSTEMCTL_VERBS = [
 
 /** The plasmatop command for a verb: "plasmatop restart" for a rerun, "plasmatop systemctl kill". */
 export const commandFor = (verb: Verb): string => {
-  if (SYSTEMCTL_VERBS.some((sharedVerb) => sharedVerb === verb)) return `plasmatop systemctl ${verb}`;
+  if (verb !== 'reload' && SYSTEMCTL_VERBS.some((sharedVerb) => sharedVerb === verb))
+    return `plasmatop systemctl ${verb}`;
   if (verb === 'rerun') return 'plasmatop restart';
-  if (verb === 'bring-up') return 'plasmatop start';
+  if (verb === 'bring-up' || verb === 'undrain') return 'plasmatop start';
   return `plasmatop ${verb}`;
 };
 
@@ -266,6 +299,8 @@ type CommandScope = {
   readonly resetGroups: readonly (readonly UnitName[])[];
   /** Further units that get the verb first, each in a command of its own. */
   readonly separately?: readonly UnitName[];
+  /** systemd must read the changed unit files first. */
+  readonly needsDaemonReload?: boolean;
   readonly sudo: SudoMode;
   /** Present for units of the account's own systemd, which needs no sudo. */
   readonly account?: AccountSystemd;
@@ -290,13 +325,14 @@ export const systemctlPrefix = ({
  */
 export const verbCommands = (
   { systemctl, takesNoUnits }: VerbSpec,
-  { names, resetGroups, separately = [], ...access }: CommandScope,
+  { names, resetGroups, separately = [], needsDaemonReload, ...access }: CommandScope,
 ): readonly (readonly string[])[] => {
   // `systemctl reset-failed` without a unit would reset every unit of the node.
-  if (names.length === 0) return [];
+  if (names.length === 0 || systemctl.length === 0) return [];
   const prefix = systemctlPrefix(access);
   if (takesNoUnits) return [[...prefix, ...systemctl]];
   return [
+    ...(needsDaemonReload ? [[...prefix, 'daemon-reload']] : []),
     ...resetGroups.map((group) => [...prefix, 'reset-failed', '--', ...group.map(systemdName)]),
     ...separately.map((unit) => [...prefix, ...systemctl, '--', systemdName(unit)]),
     [...prefix, ...systemctl, '--', ...names.map(systemdName)],

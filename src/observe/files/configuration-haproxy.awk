@@ -92,6 +92,7 @@ function directive(   name) {
   else if (name == "server") print name field(word[2]) field(socket(word[3])) fields(4, "^((no-)?backup|disabled)$");
   else if (name == "server-template") print name field(word[2]) field(word[3]) field(socket(word[4])) fields(5, "^(no-)?backup$");
   else if (name == "default-server") print name fields(2, "^(no-)?backup$");
+  else if (name == "stats" && word[2] == "socket") print "socket" field(word[3]) fields(4, "^admin$");
   else if (name == "stats" || word[2] == "use-service" || name == "monitor-uri") print "stats";
   else if (word[2] == "set-log-level" && word[3] == "silent") print "silent";
   printHosts();

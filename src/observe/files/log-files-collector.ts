@@ -5,7 +5,7 @@
  */
 
 import { lastErrorMs } from '../../analyse/error-tally.ts';
-import { INTERVAL_MS } from '../../analyse/request-history.ts';
+import { INTERVAL_MS } from '../../analyse/request-series.ts';
 import { fileEntries } from '../../logs/file-lines.ts';
 import { pick } from '../../model/collections.ts';
 import type { AccessLogPart } from '../../model/measurement-schema.ts';

@@ -3,7 +3,7 @@
  * addresses and query strings never leave the node, and passes on the last of the other lines.
  */
 
-import { INTERVAL_MS } from '../../analyse/request-history.ts';
+import { INTERVAL_MS } from '../../analyse/request-series.ts';
 import { classify, type OutcomeRule } from '../../logs/access/outcome.ts';
 import type { RequestCount } from '../../model/measurement-schema.ts';
 import { withKillTimeout } from '../../model/text/shell-quote.ts';

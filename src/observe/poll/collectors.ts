@@ -17,6 +17,7 @@ import { poolsCollector } from '../servers/pools.ts';
 import { queuesCollector } from '../sockets/accept-queues.ts';
 import { waitsCollector } from '../sockets/waits.ts';
 import { changesCollector } from '../software/changes.ts';
+import { configTestsCollector } from '../software/config-tests.ts';
 import { manifestCollector } from '../software/manifest.ts';
 import { rightsCollector } from '../sudo/rights.ts';
 import { startsCollector, sudoLogCollector } from '../sudo/sudo-log.ts';
@@ -34,6 +35,7 @@ export const COLLECTORS: readonly Collector[] = [
   conditionsCollector,
   shutdownCollector,
   unitContentsCollector,
+  configTestsCollector,
   startsCollector,
   restartsCollector,
   hostCollector,

@@ -5,6 +5,7 @@
  * and its levels. The script also prints directives that HAProxy does not have in this form:
  * - `hosts`: the host names that the section matches;
  * - `no-log`: `no log`, which cancels the log targets before it;
+ * - `socket`: a `stats socket`, with the argument `admin` if it has that level;
  * - `silent`: a rule with `set-log-level silent`;
  * - `stats`: HAProxy responds by itself, because of `stats`, `use-service` or `monitor-uri`.
  */
@@ -239,6 +240,13 @@ const sitesOf = (proxy: Proxy): readonly Site[] => {
     }));
 };
 
+/** Returns the path of the first Unix socket on which the runtime API accepts changes. */
+const adminSocketOf = (sections: readonly Directive[]): string | undefined =>
+  directivesNamed(sections, 'global')
+    .flatMap(({ children }) => directivesNamed(children, 'socket'))
+    .flatMap(({ args: [address = '', level] }) => (level === 'admin' ? address.replace(/^unix@/u, '') : []))
+    .find((address) => address.startsWith('/'));
+
 export const interpretHaproxy = (sections: readonly Directive[]): InterpretedConfiguration => {
   const proxies = proxiesOf(sections);
   const globalLogs = directivesNamed(sections, 'global').flatMap(({ children }) =>
@@ -254,7 +262,9 @@ export const interpretHaproxy = (sections: readonly Directive[]): InterpretedCon
       ({ name, args }) => args[name === 'server' ? 1 : 2] ?? '',
     ),
   );
+  const adminSocket = adminSocketOf(sections);
   return {
+    ...(adminSocket !== undefined && { adminSocket }),
     accessLogs: distinct(
       frontends.flatMap(({ proxy, listener }) => accessLogsOf(proxy, listener, globalLogs)),
     ),

@@ -4,13 +4,14 @@
  */
 
 import { isIP } from 'node:net';
-import type { Pool } from '../../model/backends.ts';
+import type { BalancerPools, Pool } from '../../model/backends.ts';
 import { withKillTimeout } from '../../model/text/shell-quote.ts';
 import type { UnitName } from '../../model/topology.ts';
-import { defineCollector } from '../collect/collector.ts';
+import { type CollectorRun, defineCollector } from '../collect/collector.ts';
 import { linesOf } from '../collect/parts.ts';
 import type { NodeShell } from '../collect/shell.ts';
 import { distinct } from './directives.ts';
+import { findClient, queryServers, type RuntimeServer } from './haproxy-runtime.ts';
 import { readConfiguration } from './read-configuration.ts';
 import type { Backend, InterpretedConfiguration, Syntax } from './types.ts';
 
@@ -58,29 +59,58 @@ const withResolvedHosts = async (shell: NodeShell, pools: readonly Pool[]): Prom
   }));
 };
 
-/** Resolves with undefined if the configuration could not be read. Never rejects. */
-export const readPools = async (
-  shell: NodeShell,
-  syntax: Syntax,
-  unit: UnitName,
-): Promise<readonly Pool[] | undefined> => {
-  const { configuration } = await readConfiguration(shell, syntax, unit);
-  if (configuration === undefined) return undefined;
-  const pools = poolsIn(configuration);
-  return pools.length === 0 && configuration.problems.length > 0
-    ? undefined
-    : withResolvedHosts(shell, pools);
+const withLiveStates = (pools: readonly Pool[], liveServers: readonly RuntimeServer[]): readonly Pool[] => {
+  const states = new Map(
+    liveServers.map(({ backend, name, admin, isUp }) => [`${backend}/${name}`, { admin, isUp }]),
+  );
+  return pools.map(({ name, servers }) => ({
+    name,
+    servers: servers.map((server) => ({ ...server, live: states.get(`${name}/${server.name}`) })),
+  }));
+};
+
+type PoolsRun = Pick<CollectorRun, 'shell' | 'clock' | 'rootAccess'>;
+
+/** Adds the present states of HAProxy's servers, and the way to change them. */
+const withRuntime = async (
+  { shell, clock, rootAccess }: PoolsRun,
+  pools: readonly Pool[],
+  socket: string | undefined,
+): Promise<Omit<BalancerPools, 'unit'>> => {
+  const access = rootAccess
+    ? await findClient(shell, socket, rootAccess)
+    : { problem: 'the console is read-only' };
+  const atMs = clock.now();
+  if ('problem' in access) return { pools, runtime: { atMs, ...access } };
+  const liveServers = await queryServers(shell, access.client);
+  return liveServers === undefined
+    ? { pools, runtime: { atMs, problem: 'its runtime API does not answer' } }
+    : { pools: withLiveStates(pools, liveServers), runtime: { atMs, ...access } };
+};
+
+/** The result has no pools if the configuration could not be read. Never rejects. */
+export const readPools = async (run: PoolsRun, syntax: Syntax, unit: UnitName): Promise<BalancerPools> => {
+  const { configuration } = await readConfiguration(run.shell, syntax, unit);
+  const configured = configuration ? poolsIn(configuration) : [];
+  if (configuration === undefined || (configured.length === 0 && configuration.problems.length > 0))
+    return { unit };
+  const pools = await withResolvedHosts(run.shell, configured);
+  return {
+    unit,
+    ...(syntax === 'haproxy' ? await withRuntime(run, pools, configuration.adminSocket) : { pools }),
+  };
 };
 
 export const poolsCollector = defineCollector({
   name: 'pools',
   dueAt: ['balanced-action'],
-  read: async ({ shell, topology, node, plans = [] }) => {
+  read: async (run) => {
+    const { topology, node, plans = [] } = run;
     if (plans.length === 0) return undefined;
     const readings = [];
     for (const { name, unit, proxySyntax } of topology.services) {
       if (proxySyntax !== undefined && node.services.includes(name))
-        readings.push({ unit, pools: await readPools(shell, proxySyntax, unit) });
+        readings.push(await readPools(run, proxySyntax, unit));
     }
     return readings;
   },

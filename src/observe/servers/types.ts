@@ -51,6 +51,8 @@ export type ServerConfiguration = LogConfiguration &
   SiteConfiguration & {
     /** Only for HAProxy. */
     readonly listeners?: readonly Listener[];
+    /** Only for HAProxy: the path of its runtime API, not sanitised; absent if no socket accepts changes. */
+    readonly adminSocket?: string;
     /** Only for nginx: its `upstream` blocks; absent if it has none. */
     readonly upstreamGroups?: readonly Backend[];
   };

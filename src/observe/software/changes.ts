@@ -16,6 +16,7 @@ import { type Lines, linesOf, marker } from '../collect/parts.ts';
 import type { NodeShell } from '../collect/shell.ts';
 import { clockOffsetIn, withHangTimeout } from '../host/host-command.ts';
 import { type JournalQuery, queryJournal } from '../journal/journal-query.ts';
+import { isRuntimeClient } from '../servers/haproxy-runtime.ts';
 import { withoutSecrets } from '../sudo/sudo-arguments.ts';
 import { readSudoLog } from '../sudo/sudo-log.ts';
 import { BOOT_MATCHES, parseChanges } from '../systemd/unit-history.ts';
@@ -198,13 +199,16 @@ const READ_ONLY_COMMANDS = [
   String.raw`systemctl (?:status|show|cat|is-\w+|list-[\w-]+)`,
 ];
 const READ_ONLY = new RegExp(`^(?:${READ_ONLY_COMMANDS.join('|')})(?:[ /]|$)`, 'u');
+/** A test of a configuration changes nothing either. */
+const CONFIG_TEST = /^\S*\/(?:(?:nginx|apache2?ctl|httpd|sshd|php-fpm[\d.]*) -t|haproxy -c)(?: |$)/u;
 
 const parseSudoCommands = (records: Records): readonly Change[] =>
   parseSudoCalls(records).flatMap(({ atMs, user, command }): Change[] => {
     const [path = '', ...args] = command.split(' ');
     const program = path.startsWith('/') ? path.slice(path.lastIndexOf('/') + 1) : path;
     const line = sanitiseLine(withoutSecrets(program, args), TEXT_CHARS);
-    return READ_ONLY.test(line) ? [] : [{ kind: 'sudo', atMs, who: user, command: line }];
+    const isNoChange = READ_ONLY.test(line) || CONFIG_TEST.test(command) || isRuntimeClient(command);
+    return isNoChange ? [] : [{ kind: 'sudo', atMs, who: user, command: line }];
   });
 
 const MAX_PER_MINUTE = 10;

@@ -116,7 +116,12 @@ export const createLocalConnection = (node: NodeName, maxChannels: number, clock
     spareChannels: () => maxChannels,
     open,
     forward,
-    shell: () => ({ ok: true, argv: [process.env.SHELL || 'sh'], lost: async () => undefined }),
+    shell: () => ({
+      ok: true,
+      argv: [process.env.SHELL || 'sh'],
+      argvFor: (command) => ['env', ...command],
+      lost: async () => undefined,
+    }),
     close: async () => {
       closing.abort();
       for (const close of closeFunctions) close();

@@ -222,7 +222,12 @@ export const createMasterConnection = ({ master, endpoint, clock, closing }: Mas
     open,
     shell: (): ShellRoute =>
       hasSocket()
-        ? { ok: true, argv: ['ssh', ...sshArgv(endpoint, { kind: 'shell' })], lost: masterFailure }
+        ? {
+            ok: true,
+            argv: ['ssh', ...sshArgv(endpoint, { kind: 'shell' })],
+            argvFor: (command) => ['ssh', ...sshArgv(endpoint, { kind: 'shell' }), remoteCommand(command)],
+            lost: masterFailure,
+          }
         : { ok: false, reason: 'the socket of its ssh connection was removed' },
     forward,
     masterFailure,

@@ -72,6 +72,8 @@ export type ShellRoute =
       readonly ok: true;
       /** The program and its arguments. */
       readonly argv: readonly [string, ...string[]];
+      /** Returns the program and the arguments that run one command on the terminal, instead of a login. */
+      readonly argvFor: (command: readonly string[]) => readonly [string, ...string[]];
       /** Call this after exit code 255. Resolves to the failure if the connection has ended, or else undefined. */
       readonly lost: () => Promise<SshFailure | undefined>;
     }

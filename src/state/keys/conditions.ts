@@ -15,8 +15,10 @@ import { verbDenialReason } from '../../model/actions/permissions.ts';
 import { singleActionOf } from '../../model/actions/rollouts.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import type { NodeName } from '../../model/inventory.ts';
+import { READ_ONLY_UNITS } from '../../model/load-faults.ts';
 import {
   hasUnseenPeers,
+  instancesOf,
   isConnected,
   isSystemdSilent,
   nodeByName,
@@ -115,6 +117,21 @@ export const shellDialog = (state: AppState): Dialog | string => {
   return connection.state === 'connecting'
     ? `ssh to ${resolved.node} is still connecting`
     : `there is no ssh connection to ${resolved.node}`;
+};
+
+/** Returns the dialog that opens the editor for the unit file on the page, or why there is none. */
+export const unitEditorDialog = (state: AppState): Dialog | string => {
+  const { service = '', node } = state.remotePage?.request ?? {};
+  const [instance, ...others] = instancesOf(state.cluster, service).filter(
+    (one) => (node ?? one.node) === one.node,
+  );
+  if (instance?.unit === undefined) return 'no data from systemd yet';
+  if (others.length > 0) return 'open the unit file of one node';
+  if (instance.unit.isReadOnly) return READ_ONLY_UNITS;
+  if (!isConnected(state.cluster.nodes.get(instance.node)?.connection ?? { state: 'none' }))
+    return `there is no ssh connection to ${instance.node}`;
+  const edit = { service, unit: instance.unit.unit };
+  return { kind: 'shell', node: instance.node, edit, ...initialReasonField(state) };
 };
 
 /** Checks that the past can be shown. An open log prevents that, because it keeps following the present. */

@@ -93,7 +93,7 @@ const StepState = ({ step }: { readonly step: RolloutStep }) => {
     return <Label tone="faint">{`${dot} ${WAITING_STEP_LABELS[step.role]}`}</Label>;
   if (step.state === 'skipped') return <Label tone="faint">{dot} not started</Label>;
   const { action } = step;
-  const { expectedMs } = step.plan;
+  const expectedMs = step.plan.estimatedMs ?? step.plan.expectedMs;
   return (
     <>
       <Glyph verdict={action === undefined ? 'starting' : actionVerdict(action)} />

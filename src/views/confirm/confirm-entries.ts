@@ -13,7 +13,7 @@ import { leadersLabel } from '../../diagnose/reasons/group-text.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
 import { saferActionText, saferRolloutText } from '../../diagnose/steps/alternatives.ts';
 import { skippedText, startLimitWarning, startWarning } from '../../diagnose/steps/start-warnings.ts';
-import { combinedImpact } from '../../diagnose/what-if/sentence.ts';
+import { combinedImpact, knownImpact } from '../../diagnose/what-if/sentence.ts';
 import type { Tone } from '../../hooks/screen/theme.ts';
 import type { Plan, QuorumForecast } from '../../model/action.ts';
 import { actionName, pendingJobText, unitLabel } from '../../model/actions/action-name.ts';
@@ -30,10 +30,12 @@ import { serviceByName } from '../../model/topology/graph.ts';
 import { isUserUnit, systemdName, unitsOf } from '../../model/topology/service-units.ts';
 import { hitStartLimit } from '../../model/unit-state.ts';
 import { bootOf } from '../../state/boot.ts';
+import { ONLY_TARGET } from '../../state/resolve-target.ts';
 import type { ActionDialog, AppState } from '../../state/state.ts';
 import { bootTone } from '../first-boot/boot-labels.ts';
 import { commandEntries, type Detail, type Entry, labelledEntries, optionalEntry } from './entry.ts';
 import { oneShotEntries } from './one-shot-entries.ts';
+import { preparationEntries } from './preparation-entries.ts';
 import { privateTmpEntries, propagationEntries } from './propagation-entries.ts';
 import { leftOutEntries, orderEntries, paceEntries, selectedStepEntries } from './rollout-entries.ts';
 
@@ -163,13 +165,21 @@ const isQuorumAtStake = ({ risk, quorum }: Pick<Plan, 'risk' | 'quorum'>): boole
   quorum.every(({ now, needed }) => now >= needed);
 
 /** Describes the impact on users. "No impact" needs a healthy cluster with described capabilities, and no risk. */
-const userImpactEntries = (
-  plan: Pick<Plan, 'users' | 'risk' | 'quorum'>,
-  cluster: Cluster,
-): readonly Entry[] => {
-  if (plan.users.length > 0) return labelledEntries('users', combinedImpact(plan.users), 'flag');
+const userImpactEntries = (plan: RolloutPlan, cluster: Cluster, detail: Detail): readonly Entry[] => {
+  const isKnown = knownImpact(plan.users).length > 0;
+  const hasDrainLines = plan.steps.some((step) => step.plan.drains ?? step.plan.undrained);
+  // Those lines say what happens to the requests.
+  if (hasDrainLines && !isKnown && plan.risk === undefined) return [];
+  if (plan.users.length > 0) {
+    const [first = '', ...others] = combinedImpact(plan.users);
+    // Without a label, a forecast would read as the present state.
+    const when = plan.verb !== 'fix' && verbs[plan.verb].leavesDown ? 'Afterwards' : 'Meanwhile';
+    const sentences = [detail === 'brief' && isKnown ? `${when}: ${first}` : first, ...others];
+    return labelledEntries('users', sentences, isKnown ? 'flag' : 'plain');
+  }
   if (isQuorumAtStake(plan))
     return optionalEntry('users', 'The impact is not known, because the quorum may be lost.', 'flag');
+  if (hasDrainLines || (plan.risk !== undefined && detail === 'brief')) return [];
   if (plan.risk?.kind === 'hazard' || plan.risk?.kind === 'unproved')
     return optionalEntry('users', 'The impact is not known.');
   const isSure = plan.risk === undefined && cluster.verdict === 'ok' && cluster.capabilities.length > 0;
@@ -177,7 +187,7 @@ const userImpactEntries = (
 };
 
 const UPDATES = {
-  allowed: { label: 'allowed', text: 'The reason for the refusal is gone.', tone: 'ok' },
+  allowed: { label: 'allowed', text: 'The action was refused a moment ago, and can run now.', tone: 'ok' },
   changed: {
     label: 'updated',
     text: 'The plan has changed. Read it again, and press enter.',
@@ -292,7 +302,7 @@ export const planEntries = (dialog: PlanDialog, state: AppState, detail: Detail)
     ...refusalOrUpdateEntries(dialog),
     ...uncheckedEntries(plan),
     ...optionalEntry('retry', retryWarning(cluster, plans), 'flag'),
-    ...(interrupts ? userImpactEntries(plan, cluster) : []),
+    ...(interrupts ? userImpactEntries(plan, cluster, detail) : []),
     ...hazardEntries(plans),
     ...labelledEntries(
       'not proved',
@@ -300,6 +310,7 @@ export const planEntries = (dialog: PlanDialog, state: AppState, detail: Detail)
       'flag',
     ),
     ...quorumEntries(plan.quorum, cluster),
+    ...preparationEntries(plans, detail),
     ...oneShotEntries(plans, cluster, detail),
     ...(singlePlan ? unitsEntry(singlePlan, state) : []),
     ...skipEntries(plans),
@@ -309,7 +320,7 @@ export const planEntries = (dialog: PlanDialog, state: AppState, detail: Detail)
     // Two operators who repair the same thing at once disturb each other.
     ...labelledEntries(
       'recent',
-      [...concurrentActionTexts(plans, cluster.atMs), ...recent].slice(0, 2),
+      [...new Set([...concurrentActionTexts(plans, cluster.atMs), ...recent])].slice(0, 2),
       'degraded',
     ),
     ...(singlePlan ? [] : orderEntries(plan, cluster, detail)),
@@ -318,7 +329,8 @@ export const planEntries = (dialog: PlanDialog, state: AppState, detail: Detail)
     ...labelledEntries('also', [...new Set(plans.flatMap(({ effects = [] }) => effects))], 'degraded'),
     ...privateTmpEntries(plans, cluster),
     ...(singlePlan ? leftDownEntries(singlePlan) : paceEntries(plan, detail)),
-    ...(singlePlan && (!isBrief || targetNote !== undefined)
+    ...(singlePlan &&
+    (!isBrief || (targetNote !== undefined && targetNote !== ONLY_TARGET && plan.verb !== 'undrain'))
       ? [currentStateEntry(singlePlan, targetNote, state)]
       : []),
     ...(singlePlan || !isBrief ? clearedLimitEntries(plans, facts) : []),

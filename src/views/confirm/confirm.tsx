@@ -2,6 +2,7 @@
 
 import { useKeyLabel } from '../../hooks/use-key-label.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
+import { useTheme } from '../../hooks/use-theme.ts';
 import { useUnreadable } from '../../hooks/use-unreadable.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import type { Dialog, ReasonInput } from '../../state/state.ts';
@@ -25,19 +26,23 @@ export const Title = ({ dialog, columns }: { readonly dialog: Dialog; readonly c
   );
 };
 
-const EntryRow = ({ label, text, tone, labelColumns }: Entry & Labelled) => (
-  <Row>
-    <Cell tone="faint" width={labelColumns}>
-      {label}
-    </Cell>
-    <Label tone={tone}>{text}</Label>
-  </Row>
-);
+const EntryRow = ({ label, text, tone, marker, indent = 0, labelColumns }: Entry & Labelled) => {
+  const { symbols } = useTheme();
+  const markers = { check: symbols.check, warning: '!', none: '' };
+  return (
+    <Row>
+      <Cell tone={marker ? tone : 'faint'} width={labelColumns + indent}>
+        {marker ? markers[marker] : label}
+      </Cell>
+      <Label tone={marker === 'check' ? 'plain' : tone}>{text}</Label>
+    </Row>
+  );
+};
 
 /** Shows the operator's reason: its end while it is typed, and its start once it is submitted (`given`). */
 const Reason = ({ text, given, labelColumns }: ReasonInput & Labelled) => (
   <Row>
-    <Cell tone="faint" width={labelColumns}>
+    <Cell tone="faint" width={Math.max(labelColumns, 'why  '.length)}>
       why
     </Cell>
     {given ? <Label>{text}</Label> : <TextInput>{text}</TextInput>}
@@ -74,9 +79,29 @@ export const Confirm = ({ dialog }: { readonly dialog: Dialog }) => {
   const confirmation = confirmationFor(useAppState(), dialog, viewport, moreKey);
   const { columns, labelColumns, height, rows, prompt, unreadable } = confirmation;
   useUnreadable(unreadable);
-  const title = <Title dialog={dialog} columns={columns} />;
+  const { ascii, styles, glyph } = useTheme();
+  const isDangerous =
+    dialog.kind === 'confirm' && dialog.plan.confirmationText !== undefined && prompt.kind !== 'refused';
+  const dangerBorder = {
+    borderStyle: ascii ? 'classic' : 'double',
+    borderColor: styles.down.color,
+    borderDimColor: false,
+  } as const;
+  const title = (
+    <Label>
+      {' '}
+      {isDangerous && <Label tone="down">{glyph('down')} </Label>}
+      <Title dialog={dialog} columns={columns} />{' '}
+    </Label>
+  );
   return (
-    <Panel title={<Label> {title} </Label>} alignSelf="flex-start" marginLeft={1} paddingX={1}>
+    <Panel
+      title={title}
+      alignSelf="flex-start"
+      marginLeft={1}
+      paddingX={1}
+      {...(isDangerous && dangerBorder)}
+    >
       <Stack width={columns}>
         <Stack height={height}>
           {[...rows.entries()].map(([index, row]) => (

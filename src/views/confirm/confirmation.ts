@@ -11,11 +11,18 @@ import { formatAge } from '../../model/text/durations.ts';
 import { plural } from '../../model/text/phrases.ts';
 import { awaitedInput } from '../../state/dialog.ts';
 import { maintenanceRequest } from '../../state/maintenance.ts';
-import type { AppState, Dialog, MaintenanceDialog, RolloutControlDialog } from '../../state/state.ts';
+import type {
+  AppState,
+  Dialog,
+  MaintenanceDialog,
+  RolloutControlDialog,
+  ShellDialog,
+} from '../../state/state.ts';
 import { planningState } from '../../state/unit-preview.ts';
 import { width, wrap } from '../text.ts';
 import { planEntries } from './confirm-entries.ts';
 import { type Detail, type Entry, labelledEntries, optionalEntry } from './entry.ts';
+import { asSentences } from './sentences.ts';
 
 /** Divides rows into the `foot`, which stands on every page, and the `body`, of which a page has `pageRows`. */
 const splitForPaging = (rows: readonly Entry[], pinnedRows: number, space: number) => {
@@ -67,7 +74,9 @@ export const promptFor = (dialog: Dialog, columns: number): Prompt => {
   if (refusals.length > 0) return { kind: 'refused' };
   if (name === undefined || awaitedInput(dialog) === 'review') return { kind: 'yes-or-no' };
   const instruction = `Type ${name} to continue:`;
-  const sentence = risk === undefined ? '' : riskTexts(risk).sentence;
+  // For these risks, the lines above give the reason itself.
+  const isExplained = risk === undefined || risk.kind === 'hazard' || risk.kind === 'unproved';
+  const sentence = isExplained ? '' : riskTexts(risk).sentence;
   // The caret needs a column, too.
   const fitsInline = sentence === '' || width(`${sentence} ${instruction} ${name}`) < columns;
   return {
@@ -130,12 +139,22 @@ const maintenanceEntries = (dialog: MaintenanceDialog): readonly Entry[] => {
   ];
 };
 
+const shellEntries = ({ node, edit }: ShellDialog): readonly Entry[] =>
+  edit === undefined
+    ? optionalEntry('opens', `a login on ${node}; exit or Ctrl-D returns`)
+    : [
+        ...optionalEntry('opens', `systemctl edit for ${edit.unit}, in the editor of ${node}`),
+        ...optionalEntry('afterwards', 'systemd reads the file, and you are asked about a restart'),
+      ];
+
 export const dialogTitle = (dialog: Dialog): string => {
   switch (dialog.kind) {
     case 'confirm':
       return rolloutTitle(dialog.plan);
     case 'shell':
-      return `Shell on ${dialog.node}`;
+      return dialog.edit
+        ? `Edit the unit of ${dialog.edit.service} on ${dialog.node}`
+        : `Shell on ${dialog.node}`;
     case 'maintenance':
       return `${dialog.ends ? 'End maintenance' : 'Maintenance'} on ${maintenanceNames(dialog.scopes)}`;
     case 'control-rollout':
@@ -149,10 +168,7 @@ export const dialogEntries = (state: AppState, dialog: Dialog, detail: Detail): 
     case 'confirm':
       return planEntries(dialog, planningState(state, dialog.plan), detail);
     case 'shell':
-      return [
-        ...warnings,
-        { label: 'opens', text: `a login on ${dialog.node}; exit or Ctrl-D returns`, tone: 'plain' },
-      ];
+      return [...warnings, ...shellEntries(dialog)];
     case 'maintenance':
       return [...warnings, ...maintenanceEntries(dialog)];
     case 'control-rollout':
@@ -161,8 +177,10 @@ export const dialogEntries = (state: AppState, dialog: Dialog, detail: Detail): 
 };
 
 /** The entry as entries of one row each. */
-const wrapEntry = ({ label, text, tone }: Entry, columns: number): readonly Entry[] =>
-  labelledEntries(label, wrap(text, columns), tone);
+const wrapEntry = ({ label, text, tone, marker, indent = 0 }: Entry, columns: number): readonly Entry[] =>
+  labelledEntries(label, wrap(text, columns - indent), tone).map((row, index) =>
+    marker === undefined ? row : { ...row, indent, marker: index === 0 ? marker : 'none' },
+  );
 
 /** The labels of the entries that must be read before a yes. The empty label continues the entry above it. */
 const WARNING_LABELS = [
@@ -175,13 +193,17 @@ const WARNING_LABELS = [
   'hazard',
   'not proved',
   'quorum',
+  'test',
+  'drain',
 ];
 
 /**
  * The index after the refusals, the impact on users, the hazards and the votes, with which every confirmation begins.
  */
-const warningsEnd = (entries: readonly Entry[]): number =>
-  entries.findIndex(({ label }) => !WARNING_LABELS.includes(label));
+const warningsEnd = (entries: readonly Entry[]): number => {
+  const index = entries.findIndex(({ label }) => !WARNING_LABELS.includes(label));
+  return index < 0 ? entries.length : index;
+};
 
 /** Moves the commands directly below the refusals, the impact on users, the hazards and the votes. */
 const moveCommandsUp = (entries: readonly Entry[]): readonly Entry[] => {
@@ -194,6 +216,12 @@ const moveCommandsUp = (entries: readonly Entry[]): readonly Entry[] => {
         ...entries.slice(commandsIndex),
         ...entries.slice(insertIndex, commandsIndex),
       ];
+};
+
+const displayedEntries = (state: AppState, dialog: Dialog, isInFull: boolean): readonly Entry[] => {
+  if (isInFull) return moveCommandsUp(dialogEntries(state, dialog, 'full'));
+  const entries = dialogEntries(state, dialog, 'brief');
+  return dialog.kind === 'confirm' ? asSentences(entries) : entries;
 };
 
 type Confirmation = {
@@ -233,10 +261,8 @@ export const confirmationFor = (
   const freeRows = size.rows - PANEL_FRAME.rows - promptHeight(prompt) - (dialog.why ? 1 : 0);
   const space = Math.max(1, freeRows);
   const { page = 0, isInFull = false } = dialog.kind === 'confirm' ? dialog : {};
-  const entries = isInFull
-    ? moveCommandsUp(dialogEntries(state, dialog, 'full'))
-    : dialogEntries(state, dialog, 'brief');
-  const labelColumns = 2 + Math.max(...entries.map(({ label }) => label.length));
+  const entries = displayedEntries(state, dialog, isInFull);
+  const labelColumns = 2 + Math.max(0, ...entries.map(({ label, marker }) => (marker ? 0 : label.length)));
   const allRows = entries.flatMap((entry) => wrapEntry(entry, columns - labelColumns));
   // The rows of the command have the tone `strong`. A refused plan pins none, because the refusal matters more.
   const pinnedRows =

@@ -11,7 +11,15 @@ import type { Topology } from '../../model/topology.ts';
 
 export const LABEL_COLUMNS = 14;
 
-export type Entry = { readonly label: string; readonly text: string; readonly tone: Tone };
+export type Entry = {
+  readonly label: string;
+  readonly text: string;
+  readonly tone: Tone;
+  /** The symbol that is shown instead of the label. */
+  readonly marker?: 'check' | 'warning' | 'none';
+  /** The further columns by which the text is indented. */
+  readonly indent?: number;
+};
 
 /** A confirmation names at most this many targets in one entry. */
 export const NAMED_MAX = 12;
@@ -27,9 +35,12 @@ export const unitsText = (units: readonly string[], topology: Topology, detail: 
   return sentenceList([...serviceUnits.map(unitLabel), plural(stepCount, 'boot step')]);
 };
 
-/** Returns " It takes about 10 s."; empty for a plan without a documented duration, as most quick steps are. */
-export const expectedDurationSentence = ({ expectedMs }: Pick<Plan, 'expectedMs'>): string =>
-  expectedMs === 0 ? '' : ` It takes about ${spanText(expectedMs)}.`;
+/** Returns " It takes about 10 s.", with the verification; empty if that is not known, as for most quick steps. */
+export const expectedDurationSentence = ({
+  expectedMs,
+  estimatedMs = expectedMs,
+}: Pick<Plan, 'expectedMs' | 'estimatedMs'>): string =>
+  estimatedMs === 0 ? '' : ` It takes about ${spanText(estimatedMs)}.`;
 
 /** `10 s`, `3 min`. */
 export const spanText = (ms: number): string =>

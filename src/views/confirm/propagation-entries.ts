@@ -12,6 +12,7 @@ import { changesOfKind } from '../../model/planned-change.ts';
 import { settingValues } from '../../model/propagation.ts';
 import type { RolloutPlan } from '../../model/rollout.ts';
 import { listNames } from '../../model/text/name-lists.ts';
+import { serviceByUnit } from '../../model/topology/graph.ts';
 import type { Topology } from '../../model/topology.ts';
 import { type Detail, type Entry, expectedDurationSentence, optionalEntry, unitsText } from './entry.ts';
 
@@ -27,11 +28,13 @@ const sideEffectEntries = (
   units: readonly string[],
   verb: string,
   formatUnits: FormatUnits,
+  detail: Detail,
 ): readonly Entry[] => {
   // The sentences about side effects may name other units.
   const noEffectText =
     plan.effects === undefined ? 'No other units are affected' : 'Only the units named below are affected';
   const duration = verbs[plan.verb].leavesDown ? '' : expectedDurationSentence(plan);
+  if (units.length === 0 && detail === 'brief') return optionalEntry('timing', duration.trim() || undefined);
   const effect = units.length === 0 ? noEffectText : `${unitsWithVerb(units, verb, formatUnits)}, too`;
   return optionalEntry('effect', `${effect}.${duration}`);
 };
@@ -53,12 +56,22 @@ const undoText = ({ propagatesTo, target, unit, hazards, effects }: Plan): strin
 };
 
 const CONSEQUENCES = {
-  'reset-failed': 'you can start it again: it does not start by itself',
-  reload: 'it reads its configuration again, and may exit if that is invalid',
-  'daemon-reload': 'systemd reads all unit files of the node again; nothing restarts',
-  thaw: 'its processes continue where they were stopped; nothing restarts',
-  kill: 'its processes end without cleaning up; it comes back only if its unit has Restart=',
+  'reset-failed': 'You can start it afterwards; it does not start by itself.',
+  'daemon-reload': 'systemd reads all unit files of the node again; nothing restarts.',
+  enable: 'It will start at every boot; nothing restarts now.',
+  thaw: 'Its processes continue where they were stopped; nothing restarts.',
+  kill: 'Its processes end without cleaning up; it comes back only if its unit has Restart=.',
 } as const;
+
+const reloadEntries = (plan: Plan, topology: Topology): readonly Entry[] => [
+  ...optionalEntry(
+    'effect',
+    serviceByUnit(topology, plan.unit)?.keepsOldConfiguration
+      ? 'It reads its configuration again, and keeps the old one if that is invalid.'
+      : 'It reads its configuration again, and may exit if that is invalid.',
+  ),
+  ...optionalEntry('timing', expectedDurationSentence(plan).trim() || undefined),
+];
 
 const effectOnDependants = (verb: RolloutPlan['verb']): string => {
   if (verb === 'kill') return 'may stop';
@@ -90,7 +103,7 @@ export const propagationEntries = (
       const isRisky = verb === 'rerun' && propagatesTo.length > 0;
       const failureEffect = `${unitsWithVerb(propagatesTo, 'stay', formatUnits)} stopped until you bring up the node`;
       return [
-        ...sideEffectEntries(plan, propagatesTo, 'restart', formatUnits),
+        ...sideEffectEntries(plan, propagatesTo, 'restart', formatUnits, detail),
         ...(isRisky ? optionalEntry('if it fails', failureEffect) : []),
         ...leftStoppedEntries(plan, formatUnits),
       ];
@@ -102,25 +115,29 @@ export const propagationEntries = (
       );
     case 'stop':
       return [
-        ...sideEffectEntries(plan, propagatesTo, 'stop', formatUnits),
+        ...sideEffectEntries(plan, propagatesTo, 'stop', formatUnits, detail),
         ...optionalEntry('to undo', undoText(plan)),
       ];
     case 'start':
       return [
-        ...sideEffectEntries(plan, starts, 'start', formatUnits),
+        ...sideEffectEntries(plan, starts, 'start', formatUnits, detail),
         ...leftStoppedEntries(plan, formatUnits),
       ];
     case 'kill':
       return [
-        ...optionalEntry('then', CONSEQUENCES.kill),
-        ...sideEffectEntries(plan, propagatesTo, 'may stop', formatUnits),
+        ...optionalEntry('effect', CONSEQUENCES.kill),
+        ...sideEffectEntries(plan, propagatesTo, 'may stop', formatUnits, detail),
       ];
     case 'bring-up':
       return starts.length === 0
         ? []
         : optionalEntry('starts', `${formatUnits(starts)}.${expectedDurationSentence(plan)}`);
+    case 'reload':
+      return reloadEntries(plan, topology);
+    case 'undrain':
+      return [];
     default:
-      return optionalEntry('then', CONSEQUENCES[verb]);
+      return optionalEntry('effect', CONSEQUENCES[verb]);
   }
 };
 

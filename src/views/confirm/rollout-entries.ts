@@ -6,11 +6,14 @@
 import { causesRemainingAfter } from '../../act/plan/fix-steps.ts';
 import { stepLabel } from '../../act/plan/rollout-text.ts';
 import { plannedSteps } from '../../act/plan/steps.ts';
+import type { ActionTarget } from '../../model/action.ts';
 import { targetName } from '../../model/actions/action-name.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { PlannedStep, RolloutPlan, StepRole } from '../../model/rollout.ts';
 import { formatAge } from '../../model/text/durations.ts';
 import { listNames } from '../../model/text/name-lists.ts';
+import { serviceByName } from '../../model/topology/graph.ts';
+import { replicatesAsynchronously } from '../../model/topology/replication.ts';
 import type { Topology } from '../../model/topology.ts';
 import { stepText } from '../frame/progress-banner.tsx';
 import {
@@ -29,14 +32,22 @@ const ROLE_LABELS: Partial<Record<StepRole, string>> = {
   'console-host': 'this host',
 };
 
+const DATABASE_ROLES: Partial<Record<StepRole, string>> = { leader: 'primary', follower: 'replica' };
+
+const roleLabel = (role: StepRole, target: ActionTarget, topology: Topology): string => {
+  const service = target.kind === 'instance' ? serviceByName(topology, target.service) : undefined;
+  const databaseRole = service && replicatesAsynchronously(service) ? DATABASE_ROLES[role] : undefined;
+  return databaseRole ?? ROLE_LABELS[role] ?? role;
+};
+
 /** "1. node02 (follower)  2. node01 (leader)"; targets that run side by side share a number. */
-const orderText = (plan: RolloutPlan): string => {
+const orderText = (plan: RolloutPlan, topology: Topology): string => {
   const { steps, gated, batch } = plan;
   const listedSteps = steps.slice(0, NAMED_MAX);
   const numberedStep = ({ plan: { target }, role }: PlannedStep, index: number): string => {
     const number = gated ? `${Math.floor(index / batch) + 1}. ` : '';
     const hasRole = role !== 'plain';
-    return `${number}${stepLabel(plan, target)}${hasRole ? ` (${ROLE_LABELS[role] ?? role})` : ''}`;
+    return `${number}${stepLabel(plan, target)}${hasRole ? ` (${roleLabel(role, target, topology)})` : ''}`;
   };
   const omittedCount = steps.length - listedSteps.length;
   const labels = [...listedSteps.map(numberedStep), ...(omittedCount > 0 ? [`${omittedCount} more`] : [])];
@@ -94,7 +105,11 @@ export const leftOutEntries = ({ leftOut }: RolloutPlan): readonly Entry[] => {
 export const orderEntries = (plan: RolloutPlan, cluster: Cluster, detail: Detail): readonly Entry[] => {
   const isFix = plan.verb === 'fix';
   return [
-    ...labelledEntries('order', isFix ? stageTexts(plan, cluster.topology) : [orderText(plan)], 'plain'),
+    ...labelledEntries(
+      'order',
+      isFix ? stageTexts(plan, cluster.topology) : [orderText(plan, cluster.topology)],
+      'plain',
+    ),
     ...leftOutEntries(plan),
     ...(isFix ? fixEntries(plan, cluster, detail) : []),
   ];

@@ -12,6 +12,7 @@ export const SCREEN_READER: Theme = {
     mark: '',
     rule: ' ',
     dot: '',
+    check: '',
     caret: '',
     spark: ['', '', '', '', '', '', '', ''],
     sparkFailure: '',

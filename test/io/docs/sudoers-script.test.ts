@@ -10,10 +10,14 @@ const run = (units: readonly string[]) =>
   spawnSync(sharedPath('plasmatop-sudoers'), units, { encoding: 'utf8' });
 const rulesIn = (text: string): readonly string[] => text.match(/^[^#\n].*$/gmu) ?? [];
 
-it('prints the rules of sudoers.all-units for each unit', () => {
+it('prints the rules of sudoers.all-units for each unit, with `enable`, and with only the tests of these units', () => {
   const units = ['php8.2-fpm.service', 'postgresql@15-main.service', 'multi-user.target'];
   const forAllUnits = rulesIn(readFileSync(sharedPath('sudoers.all-units'), 'utf8'));
-  const expected = new Set(units.flatMap((unit) => forAllUnits.map((rule) => rule.replace('*', unit))));
+  const rulesForUnit = [
+    ...forAllUnits.filter((rule) => /systemctl|php-fpm8\.2/u.test(rule)),
+    '%plasmatop ALL=(root) NOPASSWD: /usr/bin/systemctl enable -- *',
+  ];
+  const expected = new Set(units.flatMap((unit) => rulesForUnit.map((rule) => rule.replace('*', unit))));
   const { status, stdout } = run(units);
   expect(status).toBe(0);
   expect(rulesIn(stdout).toSorted()).toEqual([...expected].toSorted());

@@ -1,12 +1,15 @@
 /** Reads the pools of load balancers from configuration files, with a real shell, awk and resolver. */
 
 import { expect, it } from 'vitest';
+import { systemClock } from '../../../src/lib/clock.ts';
 import { readPools } from '../../../src/observe/servers/pools.ts';
 import { configuredNode, systemctlShowOutput, UNIT } from '../../helpers/configured-node.ts';
 
 const serversOf = async (syntax: 'haproxy' | 'nginx', command: string, text: string) => {
   const node = configuredNode(systemctlShowOutput(command), { 'main.conf': text });
-  const pools = await node.withEachAwk((shell) => readPools(shell, syntax, UNIT));
+  const pools = await node.withEachAwk(
+    async (shell) => (await readPools({ shell, clock: systemClock }, syntax, UNIT)).pools,
+  );
   return pools?.flatMap(({ servers }) => servers);
 };
 

@@ -81,7 +81,7 @@ describe('a service that went down', () => {
     await session.until(/❯node02/);
     await session.until(/5 units on node02 were not restarted/);
     const dialog = await pressAndConfirm(session, paletteKeys('bring up'), 'Bring up node02');
-    expect(dialog).toMatch(/starts flaredb, iam and 3 boot steps/);
+    expect(dialog).toMatch(/Starts flaredb, iam and 3 boot steps/);
     await session.until(/brought back flaredb, iam and 3 steps in \d+ s/);
     await untilAllActiveOn('node02');
     await expect.poll(operator.audit).toMatchObject([

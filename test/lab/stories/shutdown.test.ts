@@ -104,7 +104,7 @@ it('a rolling reboot reboots node01 although its logind is masked, and stops bef
   await sh('node01', 'systemctl mask --now systemd-logind dbus-org.freedesktop.login1.service');
   const { operator, screen } = await openConsole();
   await planReboot(screen);
-  await screen.until((text) => text.includes(READY_FOR_YES) && !text.includes('hazard'));
+  await screen.until((text) => text.includes(READY_FOR_YES) && !text.includes('to continue'));
   await beginUpgrade('node02');
   await confirmDialog(screen);
   await untilRolloutEnds(operator);

@@ -44,7 +44,7 @@ it('shows the result of a finished node while a second node is unreachable and a
   fakeSsh.intercept = ({ node, line }) =>
     node === 'node01' && line.endsWith(' sh uname') ? HANGING_COMMAND : undefined;
   await screen.press('g');
-  expect(await runAdHocCommand(screen, 'uname')).toMatch(/on 2 of 3 nodes.*skips node02/u);
+  expect(await runAdHocCommand(screen, 'uname')).toMatch(/on 2 of 3 nodes.*Skips node02/u);
   await screen.until(/node01 \(1\): running\s+node02 \(1\): not run.*node03 \(1\): exit 0\s+Linux/su, 1000);
   await clock.advance(45_000);
   expect(screen.text()).toContain('node01 (1): running');

@@ -10,7 +10,7 @@ import { type Simulation, simulate } from '../harness/simulated.ts';
 import { expectNoActionRan, mutatingCommands, readUnitProperty, untilUnitState } from './helpers.ts';
 
 /** Each verb's target in `brokenCluster`, in an order in which each leaves something to do for the next. */
-const TARGETS: Readonly<Record<Exclude<Verb, 'rerun' | 'run'>, string>> = {
+const TARGETS: Readonly<Record<Exclude<Verb, 'rerun' | 'run' | 'undrain'>, string>> = {
   thaw: 'fiberlb@node01',
   'daemon-reload': 'fiberlb@node02',
   'reset-failed': 'chainfire@node03',
@@ -18,6 +18,7 @@ const TARGETS: Readonly<Record<Exclude<Verb, 'rerun' | 'run'>, string>> = {
   'bring-up': 'node01',
   restart: 'fiberlb@node02',
   reload: 'fiberlb@node02',
+  enable: 'fiberlb@node03',
   stop: 'novanet@node02',
   kill: 'novanet@node03',
 };
@@ -32,6 +33,7 @@ const brokenCluster = async (): Promise<Simulation> => {
   const cluster = simulate({ scenario: 'quorum-loss', speed: 10 });
   for (const node of ['node02', 'node03']) await untilUnitState(cluster, node, 'chainfire', 'failed');
   await cluster.onNode('node01', 'sudo systemctl stop novanet k8shost; sudo systemctl freeze fiberlb');
+  await cluster.onNode('node03', 'sudo systemctl disable fiberlb');
   return cluster;
 };
 

@@ -72,7 +72,7 @@ it('pressing F after a failed fix warns that no change has been seen since, but 
   world.clearFaults();
   await screen.press('F');
   expect(await screen.until(READY_FOR_YES)).toMatch(
-    /retry +restart flaredb on node02 failed \d+ s ago.*no change has been seen since: the secret is wrong/su,
+    /! restart flaredb on node02 failed \d+ s ago.*no[\s│]+change has been seen since: the secret is wrong/su,
   );
   await screen.press('ctrl-y');
   await screen.until(HEALTHY);

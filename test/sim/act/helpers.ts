@@ -35,7 +35,7 @@ export const untilUnitState = ({ clock, world }: Simulation, node: string, unit:
   clock.until(() => expect(world.node(node)?.manager?.unit(`${unit}.service`)?.active).toBe(state));
 
 /** The text without frames and line breaks. */
-export const withoutLayout = (text: string): string => text.replace(/[│\s]+/gu, ' ');
+export const withoutLayout = (text: string): string => text.replace(/[│║\s]+/gu, ' ');
 
 /** Filters the tree to a service, and puts the cursor on its row for node02. */
 export const selectOnNode02 = async (screen: Screen, service: string): Promise<void> =>

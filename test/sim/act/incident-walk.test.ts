@@ -36,7 +36,7 @@ it('the keys in docs/incident.md diagnose and fix a lost quorum, and the report 
 
   await press(
     'F',
-    pattern`Fix the cluster[\s\S]*users[\s\S]*start flaredb, iam on node02[\s\S]*systemctl[\s\S]*${READY_FOR_YES}`,
+    pattern`Fix the cluster[\s\S]*impact[\s\S]*start flaredb, iam on node02[\s\S]*systemctl[\s\S]*${READY_FOR_YES}`,
   );
   expect(await screen.press('y')).toMatch(/Press Ctrl-Y to confirm/u);
   expect(audit()).toEqual([]);

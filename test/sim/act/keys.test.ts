@@ -31,9 +31,9 @@ it('after a confirmed stop of a service, start restores only that unit, and brin
   const cluster = await openSimulated(FAST_SIMULATION);
   const { screen, audit } = cluster;
   const stopConfirmation = withoutLayout(await screen.press('l', 'j', 'j', ...paletteKeys('stop')));
-  expect(stopConfirmation).toContain('runs node02$ sudo -n systemctl stop -- chainfire.service');
-  expect(stopConfirmation).toContain('effect flaredb, iam and 3 boot steps stop');
-  expect(stopConfirmation).toContain('to undo bring up node02, or start only chainfire');
+  expect(stopConfirmation).toContain('node02$ sudo -n systemctl stop -- chainfire.service');
+  expect(stopConfirmation).toContain('flaredb, iam and 3 boot steps stop');
+  expect(stopConfirmation).toContain('To undo: bring up node02, or start only chainfire');
   expect(stopConfirmation).toContain('holds for chainfire and flaredb: 3 votes now and 2 afterwards');
   await cluster.clock.advance(1000);
   expect(await screen.press('y', 'enter', 'ctrl-y')).toMatch(/type chainfire to go on/iu);
@@ -47,7 +47,7 @@ it('after a confirmed stop of a service, start restores only that unit, and brin
   await screen.press('esc');
 
   expect(withoutLayout(await screen.press(...paletteKeys('start')))).toContain(
-    'leaves flaredb, iam and 3 boot steps stopped',
+    'Leaves flaredb, iam and 3 boot steps stopped',
   );
   await confirmDialog(screen);
   await screen.until(/● start chainfire@node02[\s\S]*up in \d+ s/u);

@@ -23,7 +23,7 @@ it('a restart confirmation withholds the confirm key Ctrl-Y while one of its que
   expect(await screen.press('r')).toContain(restartTitle('fiberlb', 'node02'));
   await clock.advance(1500);
   expect(screen.text()).not.toContain(READY_FOR_YES);
-  await screen.until('unchecked', 3000);
+  await screen.until('not read in time', 3000);
   await screen.press('fiberlb');
   await screen.until(READY_FOR_YES, 5000);
 });
@@ -36,7 +36,7 @@ it('a fix that gains a step while its confirmation is open runs only after the o
   await screen.press('F');
   await screen.until(READY_FOR_YES);
   await onNode('node03', 'sudo systemctl stop chainfire');
-  await screen.until('updated');
+  await screen.until('The plan has changed');
   for (const waitMs of [1000, 1000, 20_000]) {
     await clock.advance(waitMs);
     await screen.press('ctrl-y');
@@ -55,7 +55,7 @@ it('a step that the operator drops from a fix does not run, and the fix ends wit
   await clock.advance(10_000);
   await screen.until('F fix');
   expect(await screen.press('F')).toContain('drop a step');
-  expect(await screen.press('right')).toMatch(/selected +restart fiberlb on node02/u);
+  expect(await screen.press('right')).toMatch(/Selected: restart fiberlb on node02/u);
   await screen.press('ctrl-x');
   await screen.until('you have dropped this step');
   await confirmDialog(screen);

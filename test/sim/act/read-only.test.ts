@@ -90,6 +90,7 @@ const TARGETS: Readonly<Record<Verb, ActionTarget>> = {
   'bring-up': { kind: 'node', node: 'node03' },
   reload: { kind: 'instance', service: 'fiberlb', node: 'node02' },
   'daemon-reload': { kind: 'instance', service: 'fiberlb', node: 'node02' },
+  enable: { kind: 'instance', service: 'fiberlb', node: 'node02' },
   kill: { kind: 'instance', service: 'fiberlb', node: 'node02' },
   thaw: { kind: 'instance', service: 'fiberlb', node: 'node02' },
 };

@@ -39,7 +39,7 @@ it('names the node that was not read, needs the name, and then does not wait for
   const simulation = await openSlowConfirmation();
   const { screen, clock } = simulation;
   await clock.advance(4800);
-  expect(withoutLayout(screen.text())).toMatch(/unchecked .* of node02 were not read in time/u);
+  expect(withoutLayout(screen.text())).toMatch(/! .* of node02 were not read in time/u);
   await screen.press('ctrl-y');
   expectNoActionRan(simulation);
   await screen.press('chainfire', 'ctrl-y');
@@ -49,7 +49,7 @@ it('names the node that was not read, needs the name, and then does not wait for
 it('keeps the typed name when the missing readings time out', async () => {
   const simulation = await openSlowConfirmation();
   const { screen } = simulation;
-  await screen.until('unchecked');
+  await screen.until('not read in time');
   await screen.press('chainfire');
   await screen.until('could not be read');
   await screen.press('ctrl-y');
@@ -73,7 +73,7 @@ it('counts the time in which a busy host did not run the console', async () => {
 it('still refuses the restart if another member is seen to fail after the confirmation', async () => {
   const simulation = await openSlowConfirmation();
   const { screen, onNode } = simulation;
-  await screen.until('unchecked');
+  await screen.until('not read in time');
   await screen.press('chainfire');
   await confirmDialog(screen);
   await onNode('node03', 'sudo systemctl kill -s KILL chainfire');
@@ -89,7 +89,7 @@ it.each([
   await selectOnNode02(screen, 'chainfire');
   fakeSsh.roundTripMs = 4500;
   await screen.press('r');
-  await screen.until('unchecked');
+  await screen.until('not read in time');
   fakeSsh.roundTripMs = undefined;
   await screen.press(...typed);
   await clock.advance(6000);

@@ -209,7 +209,12 @@ export const simulatedSshPool = (fakeSsh: FakeSsh, options: PoolOptions): SshPoo
   update(options.nodes);
   return {
     connection: (node) => connections.get(node),
-    shell: () => ({ ok: true, argv: ['true'], lost: async () => undefined }),
+    shell: () => ({
+      ok: true,
+      argv: ['true'],
+      argvFor: (command) => ['true', ...command],
+      lost: async () => undefined,
+    }),
     states,
     hasGivenUp: () => false,
     needsPrompt: async () => {

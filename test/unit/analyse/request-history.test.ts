@@ -4,12 +4,8 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import {
-  addRequests,
-  INTERVAL_MS,
-  newRequestHistory,
-  trafficOf,
-} from '../../../src/analyse/request-history.ts';
+import { addRequests, newRequestHistory, trafficOf } from '../../../src/analyse/request-history.ts';
+import { INTERVAL_MS } from '../../../src/analyse/request-series.ts';
 
 /** A number of intervals, and the requests in each, counted by "PATH OUTCOME" or "PATH OUTCOME DURATION_MS". */
 type Phase = readonly [intervals: number, counts: Readonly<Record<string, number>>];
@@ -193,6 +189,14 @@ describe('rejected requests', () => {
         [12, { ...NORMAL_TRAFFIC, '/go 404': 15 }],
       ),
     ).toBe(false);
+  });
+
+  it('wrong passwords are not reported while a login page redirects most visitors, even after its other traffic has ended', () => {
+    const logins = Array.from({ length: 10 }, (): Phase[] => [
+      [1, { ...NORMAL_TRAFFIC, '/login 401': 1 }],
+      [2, { ...NORMAL_TRAFFIC, '/login 303': 3 }],
+    ]).flat();
+    expect(hasNewFailureAfter([12, { ...NORMAL_TRAFFIC, '/login ok': 20 }], ...logins)).toBe(false);
   });
 
   it('404 responses after an idle period, as from a scanner at night, are not reported as a new failure', () => {

@@ -54,6 +54,8 @@ it.each([
   setSshState(store, { state: 'connecting', sinceMs: 0 });
   setSshState(store, { state: 'failed', sinceMs: 0, failure: { ...REFUSED, detail: 'timed out' } });
   await waitFor(() => expect(refusalsIn(store)?.join()).toContain('timed out'));
+  // The end of a refusal is announced only if there was time to read it.
+  store.dispatch({ kind: 'quiet' });
 
   setSshState(store, { state: 'up', sinceMs: 0 });
   await waitFor(() => expect(refusalsIn(store)).toEqual([]));

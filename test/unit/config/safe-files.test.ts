@@ -168,6 +168,10 @@ describe('a configuration picked up from the current folder', () => {
       'here/runs.yaml',
       topologyWithCheck('kind: command, run: [scontrol, shutdown]').replace('port: 1, ', ''),
     );
+    write(
+      'here/drains.yaml',
+      '{ name: x, services: [{ name: a, unit: a.service, drain: { run: [out], undo: [in] } }] }',
+    );
     write('here/own.yaml', topologyWithCheck('kind: line, send: SET a b'));
     write('here/known.yaml', topologyWithCheck('kind: line, send: INFO sentinel'));
   });
@@ -183,6 +187,7 @@ describe('a configuration picked up from the current folder', () => {
     ['services: { iam: { headers: headers } }', 'services.iam.headers: sends the headers'],
     ['prometheus: { url: "http://a", headers: headers }', 'prometheus.headers: sends the headers'],
     ['topology: own.yaml', 'topology: sends "SET a b" to a service'],
+    ['topology: drains.yaml', 'topology: runs "out" on the nodes'],
     ['topology: runs.yaml', 'topology: runs "scontrol shutdown" on the nodes'],
   ])('a configuration in the current folder needs trust for the sensitive setting %s', (setting, message) => {
     const file = writeConfig(setting);

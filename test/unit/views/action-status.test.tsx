@@ -30,10 +30,10 @@ const storeWithAction = (overrides: Partial<Action>) => {
 it('shows the status text in the separator line if it fits, and never truncates it', () => {
   const state = storeWithAction({}).getState();
   expect(textOf(<ActionStatus />, state)).toBe(
-    '─ ◌ restart chainfire@node01  0:24 of about 0:30  command running ── 4 details ─',
+    '─ ◌ restart chainfire@node01  0:24 of about 0:36  command running ── 4 details ─',
   );
   for (let columns = 73; columns < 80; columns += 1)
-    expect(textOf(<ActionStatus />, state, { columns })).toMatch(/0:30\s[^…]*command running/u);
+    expect(textOf(<ActionStatus />, state, { columns })).toMatch(/0:36\s[^…]*command running/u);
 });
 
 it('wraps a long outcome message to three rows', () => {

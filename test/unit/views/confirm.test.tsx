@@ -73,11 +73,11 @@ describe('a confirmation', () => {
   it('the confirmation of a safe restart shows user impact, quorum, effect and main command, and Tab reveals the other commands', () => {
     const { text, press } = mount(createStoreFrom(openConfirmation('healthy', RESTART_COMMANDS).state));
     expect([...text().matchAll(/^ │ (.*?) *│$/gmu)].map(([, line]) => line)).toEqual([
-      'users   No impact is expected.',
-      'quorum  holds for chainfire and flaredb: 3 votes now, 2 during the action',
-      '        and 3 afterwards; 2 needed',
-      'effect  flaredb, iam and 3 boot steps restart, too. It takes about 30 s.',
-      'runs    node01$ sudo -n systemctl restart -- chainfire.service',
+      '  No impact is expected.',
+      '  Quorum holds for chainfire and flaredb: 3 votes now, 2 during the action',
+      '  and 3 afterwards; 2 needed',
+      '  flaredb, iam and 3 boot steps restart, too. It takes about 36 s.',
+      '  node01$ sudo -n systemctl restart -- chainfire.service',
     ]);
     expect(press('\t')).toMatch(/first +ssh node01 .*reset-failed.* runs +ssh node01/su);
   });
@@ -93,7 +93,7 @@ describe('a confirmation', () => {
       })),
     };
     expect(mount(createStoreFrom(withUi(state, { dialog: { ...dialog, plan } }))).text()).toMatch(
-      /users +New VMs.*hazard +one.*two.*LOST for chainfire.*more lines.*runs +node01\$.*Type chainfire/su,
+      /! Meanwhile: New VMs.*! one.*! two.*LOST for chainfire.*more lines.*node01\$.*Type chainfire/su,
     );
   });
 
@@ -129,7 +129,7 @@ describe('a confirmation', () => {
           }
           screen.unmount();
           expect(runEffects).toHaveLength(1);
-          for (const text of [...markers, 'users', 'votes', 'chainfire.service'])
+          for (const text of [...markers, 'impact', 'votes', 'chainfire.service'])
             expect(displayedText).toContain(text);
         },
       ),
@@ -176,13 +176,16 @@ describe('a confirmation', () => {
     ]);
   });
 
-  it('a confirmation uses no failure colours for predicted failures', () => {
+  it('a dangerous confirmation has a red double frame, but no failure colours for predicted failures', () => {
     const { state, dialog } = openConfirmation('healthy', ['view-nodes', 'stop']);
     const plain = createTheme({ ascii: false, color: 'none' });
     const red = { color: 'red' };
     const styles = { ...plain.styles, degraded: red, late: red, down: red, blocked: red, alarm: red };
     const text = textOf(<Confirm dialog={dialog} />, state, { columns: 100, theme: { ...plain, styles } });
     expect(text).toContain('Type node01 to continue');
-    expect(text).not.toContain('\u001b');
+    const [title, ...lines] = text.split('\n');
+    expect(title).toContain('\u001b[31m╔═');
+    const textInFrame = lines.slice(0, -1).join('\n').replaceAll('\u001b[31m║\u001b[39m', '');
+    expect(textInFrame).not.toContain('\u001b');
   });
 });

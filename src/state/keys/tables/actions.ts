@@ -4,6 +4,7 @@
  * the command palette.
  */
 
+import { leftDrained } from '../../../diagnose/signals/after-actions.ts';
 import { verbPhrase } from '../../../model/actions/action-name.ts';
 import { REBOOT } from '../../../model/actions/custom-command.ts';
 import type { Verb } from '../../../model/actions/verbs.ts';
@@ -21,7 +22,7 @@ import { selectedSubject } from '../../rows.ts';
 import type { AppState } from '../../state.ts';
 import { mayRunTimerJob, timerJobRequest } from '../../unit-commands.ts';
 import { commandWithTarget, type KeyRow, LIST_VIEWS } from '../binding.ts';
-import { needsFix, needsTarget, shellDialog, stepRequest } from '../conditions.ts';
+import { needsFix, needsTarget, shellDialog, stepRequest, unitEditorDialog } from '../conditions.ts';
 
 const VIEWS_WITH_TARGETS = [...LIST_VIEWS, 'first-boot', 'detail'] as const;
 
@@ -83,6 +84,17 @@ export const ACTION_KEYS = [
     footer: true,
     ...commandWithTarget(stepRequest, withPlanRequest),
   },
+  {
+    chords: ['e'],
+    command: 'edit-unit',
+    scopes: ['remote-page'],
+    title: 'edit',
+    help: 'On the page of a unit file: open systemctl edit on its node, and offer a restart afterwards. Asks first.',
+    risk: true,
+    footer: true,
+    when: ({ remotePage }) => remotePage?.request.kind === 'unit-file',
+    ...commandWithTarget(unitEditorDialog, withDialog),
+  },
 ] as const satisfies readonly KeyRow[];
 
 /** Less frequent actions, most of them only in the palette. */
@@ -109,6 +121,7 @@ export const RARE_ACTION_KEYS = [
     'reload',
     'Let the selected service read its configuration again. On the row of a service: all its nodes, one at a time, until one fails.',
   ),
+  verbKey('enable', 'Let the selected service start at every boot, if it is disabled.'),
   verbKey('kill', 'End all processes of the selected service with SIGKILL.'),
   verbKey('thaw', 'Let the selected service go on, if it is frozen or suspended.'),
   verbKey(
@@ -169,6 +182,19 @@ export const RARE_ACTION_KEYS = [
     help: 'Begin maintenance on the selected node or service, or acknowledge its failure: it sends no notifications for an hour, or for the time that you type. If it is in maintenance, end that. Asks first.',
     risk: true,
     ...commandWithTarget(maintenanceDialog, withDialog),
+  },
+  {
+    chords: [],
+    command: 'undrain',
+    scopes: ['view'],
+    title: 'undrain',
+    help: 'Put a server back into its load balancer, if an unfinished action has left it drained. Asks first.',
+    risk: true,
+    when: ({ cluster }) => leftDrained(cluster).length > 0,
+    ...commandWithTarget(
+      ({ cluster }) => leftDrained(cluster)[0] ?? 'no server was left drained',
+      (state, { target }) => withPlanRequest(state, { verb: 'undrain', target }),
+    ),
   },
   {
     chords: [],

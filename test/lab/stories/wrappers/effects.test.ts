@@ -93,6 +93,20 @@ it('reports no success for a reload that nginx ignores, or that terminates Apach
   expect(await unitProperty(NODE, 'apache2', 'ActiveState')).toBe('failed');
 });
 
+it('refuses to reload or restart Apache with a syntax error, and names the file and the line', async () => {
+  await sh(NODE, 'systemctl enable --now apache2; echo Bogus on >/etc/apache2/conf-enabled/typo.conf');
+  const pid = await unitProperty(NODE, 'apache2', 'MainPID');
+  const operator = newOperator();
+  for (const verb of ['reload', 'restart'])
+    expect((await runAction(operator, verb, 'apache2', '--confirm', 'apache2')).end).toMatchObject({
+      outcome: 'refused',
+      message: expect.stringMatching(
+        /line 1 of \/etc\/apache2\/conf-enabled\/typo\.conf: Invalid command 'Bogus'/u,
+      ),
+    });
+  expect(await unitProperty(NODE, 'apache2', 'MainPID')).toBe(pid);
+});
+
 it('lists the containers that a restart of Docker stops, and requires the typed name', async () => {
   await allowSystemctl();
   await sh(NODE, 'systemctl enable --now docker; tar -C /usr -c bin/busybox | docker import - box');

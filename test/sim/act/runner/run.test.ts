@@ -293,7 +293,7 @@ describe('a confirmed action', () => {
     } as const;
     expect(await runner.execute(confirmedForOtherRisk)).toMatchObject({
       outcome: 'refused',
-      message: expect.stringMatching(/^it would make .* fail now: check the plan again$/u) as unknown,
+      message: expect.stringMatching(/^it would interrupt .* now: check the plan again$/u) as unknown,
     });
     expect(server.commands()).toEqual([]);
   });

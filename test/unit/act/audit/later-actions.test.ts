@@ -1,7 +1,8 @@
-/** Tests how later actions in the audit log end failed attempts and the maintenance windows of stops. */
+/** Tests how later actions in the audit log end failed attempts, drains and the maintenance windows of stops. */
 
 import { describe, expect, it } from 'vitest';
 import { failedAttemptsIn } from '../../../../src/act/audit/failed-attempts.ts';
+import { failedReloadsIn, leftDrainedIn } from '../../../../src/act/audit/leftovers.ts';
 import { maintenanceIn } from '../../../../src/act/audit/maintenance-windows.ts';
 import { type AuditEntry, nodeOfTarget } from '../../../../src/act/audit/records.ts';
 import { RETRY_AFTER_MS } from '../../../../src/diagnose/clues/failed-attempts.ts';
@@ -60,4 +61,33 @@ describe('the maintenance window of a stopped node', () => {
   it('the maintenance window of a stopped node is not affected by a start on another node', () => {
     expect(silencedAfterStart('iam@node02')).toEqual(units);
   });
+});
+
+describe('a drained server', () => {
+  const restored = { ...entry('restart', 'iam@node01', 'succeeded'), drains: ['web/a'] };
+  const unfinished = { ...restored, end: undefined };
+  const leftOver = (entries: readonly AuditEntry[], isUnderWay = false) =>
+    leftDrainedIn(entries, cluster, () => isUnderWay)
+      .get('node01')
+      ?.map(({ name }) => name);
+
+  it('is left over if its console has died, or has said so', () => {
+    const end = restored.end && { ...restored.end, leftDrained: ['web/a'] };
+    expect([leftOver([unfinished]), leftOver([{ ...restored, end }])]).toEqual([['web/a'], ['web/a']]);
+  });
+
+  it('is not left over while its action runs, or after a later action has put it back', () => {
+    expect([leftOver([unfinished], true), leftOver([unfinished, restored])]).toEqual([undefined, undefined]);
+  });
+});
+
+it('a reload that only the program has rejected counts as failed until a later one works', () => {
+  const reload = (outcome: string, exitCode = 0): AuditEntry => {
+    const { end, ...fields } = entry('reload', 'iam@node01', outcome);
+    return { ...fields, end: end && { ...end, exitCode } };
+  };
+  const hasFailed = (...entries: readonly AuditEntry[]) => failedReloadsIn(entries, cluster).has('node01');
+  expect(hasFailed(reload('failed'), reload('refused'))).toBe(true);
+  expect(hasFailed(reload('failed'), reload('succeeded'))).toBe(false);
+  expect(hasFailed(reload('failed', 1))).toBe(false);
 });

@@ -142,9 +142,12 @@ describe.each<ConsoleOpened>(['before', 'after'])('in a console that was opened 
   );
 });
 
-// The tests above would prove nothing if the guard refused a verb because of how these clusters are built.
+// The tests above would prove nothing if the guard refused a verb because of how these clusters are built. They have
+// no disabled unit and no drained server, but `enable` and `undrain` neither start nor stop a member.
 it.each(GROUP_KINDS)('each verb is allowed in at least one state of a %s group', (kind) => {
-  const verbsNotYetAllowed = new Set<string>(ALL_VERBS);
+  const verbsNotYetAllowed = new Set<string>(
+    ALL_VERBS.filter((verb) => verb !== 'enable' && verb !== 'undrain'),
+  );
   for (const members of statesOf(kind)) {
     if (verbsNotYetAllowed.size === 0) break;
     const group = { kind, members };

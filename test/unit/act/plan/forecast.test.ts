@@ -50,7 +50,8 @@ it.each<[verb: Verb, label: string, setup: Setup, kind: Risk['kind'] | undefined
   ['restart', 'the only watched voter', { services: { app: { quorum: {} } }, nodes: 1 }, 'unknown-votes'],
   ['restart', 'the only watched voter after its failure', { services: { app: { quorum: {} } }, nodes: 1, units: { 'app@node01': FAILED } }, undefined],
   ['restart', 'a timer of the system', { services: { app: { unit: 'app.timer', system: true } } }, undefined],
-  ['restart', 'a dependency of a system unit', { services: { app: {}, ssh: { system: true, requires: ['app.service'] } } }, 'system'],
+  ['restart', 'a dependency of a system unit', { services: { app: {}, dbus: { system: true, requires: ['app.service'] } } }, 'system'],
+  ['restart', 'a dependency of sshd', { services: { app: {}, ssh: { system: true, requires: ['app.service'] } } }, 'unproved'],
 ])('forecasts the risk of a %s of %s', (verb, _, setup, kind) => {
   expect(planOn(smallCluster(setup), verb).risk?.kind).toBe(kind);
 });

@@ -57,7 +57,8 @@ it('requires a typed name to interrupt a running system unit, but not to repair 
   for (const verb of ['stop', 'restart'] as const)
     expect(planOnNode01(verb, 'ssh', worldWith({}, {}))).toMatchObject({
       confirmationText: 'ssh',
-      risk: { kind: 'system' },
+      // A restart of sshd would be safe after a test of its configuration.
+      risk: { kind: verb === 'stop' ? 'system' : 'unproved' },
     });
   for (const verb of ['start', 'restart', 'rerun'] as const)
     expect(planOnNode01(verb, 'ssh', worldWith({ ssh: failed }, {}))).not.toHaveProperty('confirmationText');

@@ -65,6 +65,7 @@ describe('the plan of a restart', () => {
       pending: [],
       leftDown: [],
       expectedMs: 5000,
+      estimatedMs: 11_000,
       quorum: [],
       users: [],
       refusals: [],

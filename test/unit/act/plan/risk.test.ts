@@ -8,7 +8,7 @@ it.each<[Risk, RegExp]>([
   [{ kind: 'split' }, /changes/u],
   [{ kind: 'quorum' }, /break.* quorum/u],
   [{ kind: 'unknown-votes' }, /(risk|may break) .*quorum/u],
-  [{ kind: 'capability', titles: ['Orders', 'Search'] }, /orders and search fail/u],
+  [{ kind: 'capability', titles: ['Orders', 'Search'] }, /interrupts? orders and search/u],
   [{ kind: 'system' }, /system/u],
   [{ kind: 'last-instance', titles: ['web'] }, /last .*instance of web/u],
   [{ kind: 'stays-down' }, /redundancy|does not start/u],

@@ -38,12 +38,17 @@ it('the expected duration and the health gate timeout of a rollout follow from t
   const cluster = smallCluster();
   const step = (name: string, expectedMs: number) =>
     ({
-      plan: { ...planOn(cluster, 'restart', name), expectedMs, users: ['No orders.'] },
+      plan: {
+        ...planOn(cluster, 'restart', name),
+        expectedMs,
+        estimatedMs: expectedMs + 1000,
+        users: ['No orders.'],
+      },
       role: 'plain',
     }) as const;
   const firstBatch = [step('node01', 20_000), step('node01', 20_000), step('node02', 30_000)];
   expect(totalsOf([firstBatch, [step('node02', 60_000)]])).toMatchObject({
-    expectedMs: 100_000,
+    expectedMs: 103_000,
     gateMs: 180_000,
     users: ['No orders.'],
   });

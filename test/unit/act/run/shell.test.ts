@@ -10,7 +10,12 @@ import { type ChildEnd, createShells, type ShellsOptions } from '../../../../src
 import { systemClock } from '../../../../src/lib/clock.ts';
 import type { ShellRoute } from '../../../../src/observe/ssh/types.ts';
 
-const SSH_ROUTE: ShellRoute = { ok: true, argv: ['ssh', '-tt', '--', 'node02'], lost: async () => undefined };
+const SSH_ROUTE: ShellRoute = {
+  ok: true,
+  argv: ['ssh', '-tt', '--', 'node02'],
+  argvFor: (command) => ['ssh', '-tt', '--', 'node02', command.join(' ')],
+  lost: async () => undefined,
+};
 
 /** Creates the shell runner. `timeline` collects audit records and child processes in order. A shell lasts 72 s. */
 const setUpShells = (overrides: Partial<ShellsOptions> = {}, end: ChildEnd = { kind: 'exited', code: 0 }) => {
@@ -124,6 +129,20 @@ describe('a shell', () => {
       expect(timeline.at(-1)).toMatchObject({ phase: 'outcome', outcome: 'failed', message: notice.text });
     },
   );
+
+  it('an editor runs instead of a login, is audited with its command, and is bad news unless it exits with 0', async () => {
+    const { timeline, shells } = setUpShells();
+    const editor = ['sudo', 'systemctl', 'edit', '--', 'iam.service'];
+    const notice = await shells.open('node02', async () => ({ kind: 'exited', code: 1 }), undefined, editor);
+    expect(notice).toMatchObject({
+      tone: 'bad',
+      text: expect.stringContaining('editor on node02 ended (1)'),
+    });
+    expect(timeline[0]).toMatchObject({
+      phase: 'intent',
+      commands: [expect.arrayContaining([editor.join(' ')])],
+    });
+  });
 
   it('a shell that exits with code 255 while the connection is intact is reported as ended, not as lost', async () => {
     const { open } = setUpShells({}, { kind: 'exited', code: 255 });

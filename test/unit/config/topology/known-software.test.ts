@@ -14,6 +14,7 @@ import {
   knownSoftware,
   readKnownFolder,
   shippedSoftware,
+  systemSoftware,
 } from '../../../../src/config/topology/known-software.ts';
 import { loadTopology } from '../../../../src/config/topology/load.ts';
 import { reasonText } from '../../../../src/diagnose/reasons/text.ts';
@@ -498,8 +499,9 @@ describe('known software', () => {
   it('each known unit name, with or without a template instance, identifies exactly one software definition', () => {
     const units = shippedSoftware().flatMap((known) => known.units.map((unit) => [unit, known] as const));
     for (const [unit, known] of units) {
-      expect(knownSoftware(`${unit}.service`)).toBe(known);
-      expect(knownSoftware(`${unit}@15-main.service`)).toBe(known);
+      const lookUp = known.system ? systemSoftware : knownSoftware;
+      expect(lookUp(`${unit}.service`)).toBe(known);
+      expect(lookUp(`${unit}@15-main.service`)).toBe(known);
     }
     expect(knownSoftware('etcd-backup.service')).toBeUndefined();
   });

@@ -192,7 +192,7 @@ test('the header warns of a running unit whose executable was deleted', () => {
 test('the header warns of a disabled unit, unless a socket starts it or it is disabled on all nodes', () => {
   const disabled = { unitFile: 'disabled' };
   expect(clusterOf({ unit: disabled }, {}).headline.cause).toBe(
-    'web on node01 · disabled: will not start at boot',
+    'web on node01 · disabled: will not start at boot (:enable)',
   );
   expect(reasonOnNode01(clusterOf({ unit: disabled }, { unit: disabled }))).toBe('');
   expect(reasonOnNode01(clusterOf({ unit: { ...disabled, triggers: [{ unit: 'web.socket' }] } }, {}))).toBe(

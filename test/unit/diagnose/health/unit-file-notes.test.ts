@@ -87,7 +87,7 @@ describe('a note on a unit file', () => {
     expect(stateWithUnit(healthyWorld(), { unitFile: 'disabled' })).toMatchObject({
       verdict: 'ok',
       label: '4 ms',
-      reason: reasonWithText('disabled: will not start at boot'),
+      reason: reasonWithText('disabled: will not start at boot (:enable)'),
     });
     expect(unitNotes(makeUnit('plasmavmc', { unitFile: 'disabled' }))[0]?.advice).toContain(
       'systemctl enable plasmavmc.service',

@@ -4,6 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
+import { shippedSoftware } from '../../../../src/config/topology/known-software.ts';
 import {
   ANY_UNIT,
   hasNoRights,
@@ -38,16 +39,20 @@ const sudo = (...args: string[]): readonly string[] => ['sudo', '-n', 'systemctl
 /** The sudoers rule for a verb, with `*` in place of the unit or job id. */
 const ruleOf = (verb: Verb): string => rightsKey(rightsCommand(verb, '*')).replace(/ \d+$/u, ' *');
 
-/** `thaw` has a second command, for a suspended process. */
-const RULES = [...VERBS.map(ruleOf), 'systemctl kill -s CONT -- *'];
+/** `thaw` has a second command, for a suspended process. `enable` accepts any file, so no rule for all units has it. */
+const RULES = [...VERBS.filter((verb) => verb !== 'enable').map(ruleOf), 'systemctl kill -s CONT -- *'];
 
 const readShared = (name: string): string =>
   readFileSync(new URL(`../../../../share/${name}`, import.meta.url), 'utf8');
 
 describe('sudo rights', () => {
-  it('share/sudoers.all-units has exactly one rule for each systemctl command that plasmatop uses', () => {
+  it('share/sudoers.all-units has exactly one rule for each systemctl command and each configuration test that plasmatop uses', () => {
     const lines = readShared('sudoers.all-units').match(/^[^#\n].*$/gmu);
-    const expected = RULES.map((rule) => `%plasmatop ALL=(root) NOPASSWD: /usr/bin/${rule}`);
+    const tests = shippedSoftware().flatMap(({ configTest }) =>
+      configTest ? Object.values(configTest.packaged ?? {}) : [],
+    );
+    const commands = [...RULES.map((rule) => `/usr/bin/${rule}`), ...tests];
+    const expected = commands.map((command) => `%plasmatop ALL=(root) NOPASSWD: ${command}`);
     expect(lines?.toSorted()).toEqual(expected.toSorted());
   });
 

@@ -1,0 +1,4 @@
+title: cron
+units: [cron, crond]
+system: true
+toleratesRestart: true

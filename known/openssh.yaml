@@ -1,0 +1,10 @@
+title: OpenSSH
+units: [ssh, sshd]
+system: true
+# Open sessions have processes of their own, which outlive a restart.
+toleratesRestart: true
+configTest:
+  program: sshd
+  args: [-t]
+  options: [-f, -h, -o]
+  packaged: { ssh: /usr/sbin/sshd -t }

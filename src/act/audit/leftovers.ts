@@ -1,0 +1,58 @@
+/**
+ * Derives from the audit log what earlier actions have left behind: servers that are still drained, and reloads that
+ * have failed. All consoles and `status` thereby know the same ones. Pure.
+ */
+
+import { isGoodOutcome } from '../../model/actions/verbs.ts';
+import type { FailedReload } from '../../model/attempt-schema.ts';
+import type { LeftDrained } from '../../model/drain-schema.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import { type AuditEntry, type ClusterDescription, isAboutMachineOf, recordedTarget } from './records.ts';
+
+/**
+ * Returns the servers whose last action has not put them back. `entries` are oldest first. `isUnderWay` tells whether
+ * the console of an entry without an end still works on it.
+ */
+export const leftDrainedIn = (
+  entries: readonly AuditEntry[],
+  { topology, inventory }: ClusterDescription,
+  isUnderWay: (entry: AuditEntry) => boolean,
+): ReadonlyMap<NodeName, readonly LeftDrained[]> => {
+  const lastEntries = new Map(
+    entries.flatMap((entry) =>
+      entry.drains && isAboutMachineOf(entry, inventory)
+        ? entry.drains.map((name) => [name, entry] as const)
+        : [],
+    ),
+  );
+  const servers = [...lastEntries]
+    .filter(([name, entry]) => (entry.end ? entry.end.leftDrained?.includes(name) : !isUnderWay(entry)))
+    .map(([name, entry]) => ({ name, target: recordedTarget(entry, topology), sinceMs: entry.atMs }));
+  return Map.groupBy(servers, ({ target }) => target.node);
+};
+
+/** Returns the last reload of each unit, if its command was accepted but the program has rejected its files. */
+export const failedReloadsIn = (
+  entries: readonly AuditEntry[],
+  { inventory }: ClusterDescription,
+): ReadonlyMap<NodeName, readonly FailedReload[]> => {
+  const reloads = entries.filter(
+    (entry) =>
+      entry.verb === 'reload' &&
+      entry.end?.exitCode === 0 &&
+      (entry.end.outcome === 'failed' || isGoodOutcome(entry.end.outcome)) &&
+      isAboutMachineOf(entry, inventory),
+  );
+  const failuresOn = (nodeReloads: readonly AuditEntry[]): readonly FailedReload[] =>
+    [...new Map(nodeReloads.flatMap((entry) => entry.units.map((unit) => [unit, entry])))].flatMap(
+      ([unit, { end, previousRuns }]) =>
+        end?.outcome === 'failed'
+          ? { unit, invocation: previousRuns.get(unit) ?? '', endedMs: end.atMs, result: end.message }
+          : [],
+    );
+  return new Map(
+    [...Map.groupBy(reloads, ({ node }) => node)]
+      .map(([node, nodeReloads]) => [node, failuresOn(nodeReloads)] as const)
+      .filter(([, failures]) => failures.length > 0),
+  );
+};

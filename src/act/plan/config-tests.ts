@@ -1,0 +1,32 @@
+/** Relates the results of configuration tests, which a collector runs for each plan, to planned changes. Pure. */
+
+import { unitLabel } from '../../model/actions/action-name.ts';
+import type { Cluster } from '../../model/cluster.ts';
+import type { ConfigTestResult } from '../../model/config-test.ts';
+import { unitOn } from '../../model/lookup.ts';
+import { changesOfKind, type PlannedChange, type UnitChange } from '../../model/planned-change.ts';
+import { isUp } from '../../model/unit-state.ts';
+
+/** Returns the result for the files that the change would apply; undefined if the unit's present run has none. */
+export const configTestOf = (cluster: Cluster, change: UnitChange): ConfigTestResult | undefined => {
+  const { node, unit: name, origin } = change;
+  const unit = unitOn(cluster, node, name);
+  const result = cluster.facts.configTests.get(node)?.find((one) => one.unit === name);
+  const applies = origin !== 'custom-command' && isUp(unit) && result?.invocation === unit?.invocation;
+  return applies ? result : undefined;
+};
+
+export const configTestsOf = (
+  cluster: Cluster,
+  changes: readonly PlannedChange[],
+): readonly ConfigTestResult[] =>
+  changesOfKind(changes, 'restart', 'reload').flatMap((change) => configTestOf(cluster, change) ?? []);
+
+/** Refuses to apply a configuration that has failed its test. For a reboot, that is a hazard instead. */
+export const configTestRefusals = (cluster: Cluster, changes: readonly PlannedChange[]): readonly string[] =>
+  changesOfKind(changes, 'restart', 'reload').flatMap((change) => {
+    const result = change.origin === 'reboot' ? undefined : configTestOf(cluster, change);
+    return result?.state === 'failed'
+      ? `the configuration of ${unitLabel(change.unit)} on ${change.node} has an error: ${result.detail}`
+      : [];
+  });

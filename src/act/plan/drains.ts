@@ -1,0 +1,165 @@
+/**
+ * Decides which servers an action takes out of their load balancers before its command, and puts back afterwards. A
+ * server is drained only if another one remains, and only if it is in service: one that somebody else has disabled is
+ * left alone. Pure.
+ */
+
+import { canTakeOver } from '../../diagnose/health/serving.ts';
+import type { Plan } from '../../model/action.ts';
+import { targetPhrase } from '../../model/actions/action-name.ts';
+import { isInService } from '../../model/backends.ts';
+import type { Cluster, InstanceState } from '../../model/cluster.ts';
+import { haproxyDrainName } from '../../model/drain.ts';
+import type { Drain } from '../../model/drain-schema.ts';
+import { instanceSubject } from '../../model/finding.ts';
+import { isSshUp, membersOf, nodeByName } from '../../model/lookup.ts';
+import { maintenanceFor } from '../../model/maintenance-windows.ts';
+import { changedUnits, changesOfKind, interruptedUnits } from '../../model/planned-change.ts';
+import { serviceByName, serviceByUnit } from '../../model/topology/graph.ts';
+import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
+import type { Service } from '../../model/topology.ts';
+import { isUp } from '../../model/unit-state.ts';
+import { type PoolMembership, poolMemberships, withLocalProxies } from './balancers.ts';
+import type { ChangeSet } from './changes.ts';
+import type { ForecastScope } from './forecast.ts';
+
+type DrainInput = ChangeSet & Pick<ForecastScope, 'running'>;
+
+/** A drain, the reason why a server cannot be drained, or nothing if it need not be. */
+type Decision = Drain | string | undefined;
+
+/** An older drain is ended only on request, because somebody may have drained the server again for another reason. */
+const ADOPTED_WITHIN_MS = 3_600_000;
+
+const wasLeftDrained = ({ cluster, node, changes }: DrainInput, name: string): boolean => {
+  const isRequested = changesOfKind(changes, 'undrain').length > 0;
+  return (cluster.facts.leftDrained.get(node) ?? []).some(
+    (server) => server.name === name && (isRequested || cluster.atMs - server.sinceMs < ADOPTED_WITHIN_MS),
+  );
+};
+
+/** Whether an unfinished action on another node drains the server. */
+const isDrainedElsewhere = ({ running, node }: DrainInput, name: string): boolean =>
+  running.some(
+    ({ phase, plan }) =>
+      phase !== 'done' && plan.target.node !== node && plan.drains?.some((drain) => drain.name === name),
+  );
+
+const haproxyDecision = (input: DrainInput, membership: PoolMembership, isInterrupted: boolean): Decision => {
+  const { balancer, backend, server, state } = membership;
+  const { node } = balancer.instance;
+  const nameOf = ({ name }: PoolMembership['server']): string =>
+    haproxyDrainName(backend.name, name, balancer.instance);
+  const name = nameOf(server);
+  const isLeftOver = wasLeftDrained(input, name) && server.live?.admin !== 'disabled';
+  const peers = backend.servers.filter((peer) => peer !== server);
+  const isUsed = server.live ? isInService(server.live) : state !== 'drained' && state !== 'down';
+  const needsDrain = isInterrupted && isUsed && peers.length > 0;
+  const restartsBalancer =
+    node === input.node && interruptedUnits(input.changes).includes(balancer.service.unit);
+  if ((!needsDrain && !isLeftOver) || restartsBalancer) return undefined;
+  const { client, problem = 'it has no runtime API' } = membership.runtime ?? {};
+  if (client === undefined || server.live === undefined)
+    return `${balancer.service.name} on ${node} cannot drain a server: ${client ? `it has not loaded ${server.name}` : problem}`;
+  const drain = { kind: 'haproxy', name, node, client, backend: backend.name, server: server.name } as const;
+  if (!needsDrain) return { ...drain, isLeftOver: true };
+  const hasPeer = peers.some((peer) => isInService(peer.live) && !isDrainedElsewhere(input, nameOf(peer)));
+  return hasPeer ? drain : `${server.name} is the last server of ${membership.pool}`;
+};
+
+const commandDrainName = ({ service, node }: InstanceState): string =>
+  `${service} on ${node} in its balancer`;
+
+const isRecordedAsDrained = ({ facts }: Cluster, instance: InstanceState): boolean =>
+  facts.leftDrained.get(instance.node)?.some(({ name }) => name === commandDrainName(instance)) ?? false;
+
+const hasPeerInService = (input: DrainInput, front: InstanceState): boolean =>
+  membersOf(input.cluster, front.service).some(
+    (peer) =>
+      peer !== front &&
+      canTakeOver(peer) &&
+      maintenanceFor(input.cluster, instanceSubject(peer)) === undefined &&
+      !isDrainedElsewhere(input, commandDrainName(peer)) &&
+      !isRecordedAsDrained(input.cluster, peer),
+  );
+
+const commandDecision = (
+  input: DrainInput,
+  front: InstanceState,
+  { run, undo, on: node = front.node }: NonNullable<Service['drain']>,
+  isInterrupted: boolean,
+): Decision => {
+  const name = commandDrainName(front);
+  const isLeftOver = wasLeftDrained(input, name);
+  // The command would report an older drain as somebody else's, and the audit log would then forget it.
+  const isOlderDrain = !isLeftOver && isRecordedAsDrained(input.cluster, front);
+  if ((!isInterrupted && !isLeftOver) || isOlderDrain) return undefined;
+  if (!isSshUp(input.cluster, node))
+    return `there is no ssh connection to ${node}, on which the drain command runs`;
+  const address = nodeByName(input.cluster.inventory, front.node)?.address ?? front.node;
+  const fillIn = (word: string): string =>
+    word.replaceAll('{node}', front.node).replaceAll('{address}', address);
+  const drain = { kind: 'commands', name, node, run: run.map(fillIn), undo: undo.map(fillIn) } as const;
+  if (isLeftOver) return { ...drain, isLeftOver };
+  return hasPeerInService(input, front) ? drain : `${front.node} has the last ${front.service} in service`;
+};
+
+const decisionsFor = (
+  input: DrainInput,
+  instance: InstanceState,
+  isInterrupted: boolean,
+): readonly Decision[] => {
+  const { cluster } = input;
+  const commandsOf = ({ service }: InstanceState) => serviceByName(cluster.topology, service)?.drain;
+  return [
+    ...withLocalProxies(cluster, instance).map((front) => {
+      const commands = commandsOf(front);
+      return commands && commandDecision(input, front, commands, isInterrupted);
+    }),
+    // A balancer selects a member with a role by that role, and its connections outlast any wait.
+    ...(instance.raft === undefined ? poolMemberships(cluster, instance) : [])
+      .filter(({ front }) => commandsOf(front) === undefined)
+      .map((membership) => haproxyDecision(input, membership, isInterrupted)),
+  ];
+};
+
+const instancesWith = (cluster: Cluster, { node }: ChangeSet, changes: ChangeSet['changes']) =>
+  instancesWithUnits(cluster, node, changedUnits(changes));
+
+/** Returns the plan's `drains`, and as `undrained` the reasons why other servers keep getting requests. */
+export const drainsOf = (input: DrainInput): Pick<Plan, 'drains' | 'undrained'> => {
+  const { cluster, topology, changes } = input;
+  // Other programs may end their open requests at a reload, as PHP-FPM does, or may not survive it.
+  const roughReloads = changesOfKind(changes, 'reload').filter(
+    ({ unit }) => !serviceByUnit(topology, unit)?.keepsOldConfiguration,
+  );
+  const interrupted = instancesWith(cluster, input, [...changesOfKind(changes, 'restart'), ...roughReloads]);
+  const decisions = instancesWith(
+    cluster,
+    input,
+    changesOfKind(changes, 'restart', 'reload', 'start', 'undrain'),
+  )
+    .flatMap((instance) =>
+      decisionsFor(input, instance, interrupted.includes(instance) && isUp(instance.unit)),
+    )
+    .filter((decision) => decision !== undefined);
+  const drains = decisions.filter((decision) => typeof decision !== 'string');
+  const undrained = [...new Set(decisions.filter((decision) => typeof decision === 'string'))];
+  return {
+    ...(drains.length > 0 && { drains: [...new Map(drains.map((drain) => [drain.name, drain])).values()] }),
+    ...(undrained.length > 0 && { undrained }),
+  };
+};
+
+/** Whether the name that confirms the plan is asked for an outage, and not for some other risk. */
+export const acceptsInterruption = ({ risk }: Plan): boolean =>
+  risk !== undefined && risk.kind !== 'hazard' && risk.kind !== 'unproved';
+
+/** Refuses an undrain that has no server to put back, or no way to do it. */
+export const undrainRefusals = (
+  target: Plan['target'],
+  { drains, undrained }: ReturnType<typeof drainsOf>,
+): readonly string[] =>
+  drains === undefined
+    ? (undrained ?? [`no action is known to have left ${targetPhrase(target)} drained`])
+    : [];

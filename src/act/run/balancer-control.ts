@@ -1,0 +1,148 @@
+/** Takes one server out of its load balancer, and puts it back: through HAProxy's API, or with the topology's commands. */
+
+import { pause } from '../../lib/pause.ts';
+import { isInService } from '../../model/backends.ts';
+import { DRAIN_WAIT_MS, stateCommand } from '../../model/drain.ts';
+import type { Drain, HaproxyDrain } from '../../model/drain-schema.ts';
+import { formatAge } from '../../model/text/durations.ts';
+import { plural } from '../../model/text/phrases.ts';
+import { sanitiseMessage } from '../../model/text/sanitise.ts';
+import { type NodeShell, shellOn } from '../../observe/collect/shell.ts';
+import { queryServers } from '../../observe/servers/haproxy-runtime.ts';
+import type { RunnerOptions } from './runner-options.ts';
+
+const POLL_MS = 500;
+/** Clients keep other connections open for hours, so a longer wait would rarely help. */
+const TCP_WAIT_MS = 5000;
+const COMMAND_TIMEOUT_MS = 120_000;
+/** The exit code by which the topology's command reports that somebody else has taken the server out. */
+const ALREADY_OUT_EXIT_CODE = 3;
+/** The exit codes by which a shell reports a program that it cannot run. */
+const NOT_RUN_EXIT_CODES = [126, 127];
+
+export type ControlResult = {
+  /** The server may be out of service because of this console. */
+  readonly isDrained: boolean;
+  /** Why the server could not be drained, or put back. */
+  readonly problem?: string;
+  /** The problem is that no other server is in service. */
+  readonly isLastServer?: true;
+  /** An addition to the action's result. */
+  readonly note?: string;
+};
+
+export type ControlContext = Pick<RunnerOptions, 'connections' | 'clock'> & {
+  /** Ends the waits. A change that was begun is completed, so that its result is known. */
+  readonly signal: AbortSignal;
+  readonly onProgress: (message: string) => void;
+};
+
+/** Sends an optional change, and resolves with the server's state after it; undefined if that could not be read. */
+const readServer = async (shell: NodeShell, drain: HaproxyDrain, state?: 'drain' | 'ready') => {
+  const servers = await queryServers(shell, drain.client, state && stateCommand(drain, state));
+  const inBackend = servers?.filter(({ backend }) => backend === drain.backend) ?? [];
+  const server = inBackend.find(({ name }) => name === drain.server);
+  return server && { ...server, hasPeer: inBackend.some((peer) => peer !== server && isInService(peer)) };
+};
+
+const UNREADABLE = 'HAProxy does not report its state';
+const LAST_SERVER = { problem: 'no other server is in service', isLastServer: true } as const;
+
+const drainInHaproxy = async (
+  { clock, signal, onProgress }: ControlContext,
+  shell: NodeShell,
+  drain: HaproxyDrain,
+): Promise<ControlResult> => {
+  const before = await readServer(shell, drain);
+  if (before === undefined) return { isDrained: false, problem: UNREADABLE };
+  if (before.admin !== 'ready') return { isDrained: false, note: `somebody else has disabled ${drain.name}` };
+  if (!before.hasPeer) return { isDrained: false, ...LAST_SERVER };
+  const waitMs = before.isHttp ? DRAIN_WAIT_MS : TCP_WAIT_MS;
+  const deadlineMs = clock.activeMs() + waitMs;
+  let server = await readServer(shell, drain, 'drain');
+  while (server?.admin === 'drained' && server.hasPeer && server.sessions > 0 && !signal.aborted) {
+    const open = plural(server.sessions, before.isHttp ? 'open request' : 'open connection');
+    if (clock.activeMs() >= deadlineMs)
+      return { isDrained: true, note: `${open} did not end within ${formatAge(waitMs)}` };
+    onProgress(`draining, waiting for ${open}`);
+    await pause(POLL_MS, signal);
+    server = await readServer(shell, drain);
+  }
+  if (server === undefined) return { isDrained: true, problem: UNREADABLE };
+  if (server.admin === 'ready') return { isDrained: false, problem: 'HAProxy keeps sending it requests' };
+  // The peer may have failed meanwhile, or another console may have drained it at the same moment.
+  return { isDrained: server.admin === 'drained', ...(!server.hasPeer && LAST_SERVER) };
+};
+
+const restoreInHaproxy = async (
+  { clock, signal, onProgress }: ControlContext,
+  shell: NodeShell,
+  drain: HaproxyDrain,
+  awaitsCheck: boolean,
+): Promise<ControlResult> => {
+  const deadlineMs = clock.activeMs() + DRAIN_WAIT_MS;
+  let server = await readServer(shell, drain);
+  // HAProxy keeps checking a drained server, and needs several passes in a row to use it again.
+  while (
+    awaitsCheck &&
+    !signal.aborted &&
+    (server === undefined || (server.admin !== 'disabled' && !server.isUp))
+  ) {
+    if (clock.activeMs() >= deadlineMs)
+      return {
+        isDrained: server?.admin !== 'ready',
+        problem: server ? "it fails HAProxy's check" : UNREADABLE,
+      };
+    onProgress("healthy, waiting for HAProxy's check");
+    await pause(POLL_MS, signal);
+    server = await readServer(shell, drain);
+  }
+  if (server?.admin === 'disabled')
+    return { isDrained: false, note: `somebody else has disabled ${drain.name}, so it stays out of service` };
+  if (server?.admin === 'drained') server = await readServer(shell, drain, 'ready');
+  return server?.admin === 'ready' ? { isDrained: false } : { isDrained: true, problem: UNREADABLE };
+};
+
+/** Resolves with the exit code, if there is one, and with a description of a failure. */
+const runCommand = async (
+  shell: NodeShell,
+  command: readonly string[],
+): Promise<{ readonly exitCode?: number; readonly problem?: string; readonly hasRun: boolean }> => {
+  const result = await shell.run(command, { timeoutMs: COMMAND_TIMEOUT_MS });
+  if (!result.ok) return { problem: result.failure.detail, hasRun: result.sent };
+  const lastLine = sanitiseMessage(result.stderr.trim().split('\n').at(-1) ?? '', 200);
+  const { exitCode } = result;
+  const problem = `${command[0]} exited with ${exitCode}${lastLine && `: ${lastLine}`}`;
+  return { exitCode, hasRun: !NOT_RUN_EXIT_CODES.includes(exitCode), ...(exitCode !== 0 && { problem }) };
+};
+
+const shellFor = ({ connections }: ControlContext, { node }: Drain): NodeShell | undefined => {
+  const connection = connections.connection(node);
+  return connection && shellOn(connection);
+};
+
+/** Drains the server, and waits for its open requests. Never rejects. */
+export const drainServer = async (context: ControlContext, drain: Drain): Promise<ControlResult> => {
+  const shell = shellFor(context, drain);
+  if (shell === undefined) return { isDrained: false, problem: `no ssh to ${drain.node}` };
+  context.onProgress(`draining ${drain.name}`);
+  if (drain.kind === 'haproxy') return drainInHaproxy(context, shell, drain);
+  const { exitCode, problem, hasRun } = await runCommand(shell, drain.run);
+  if (exitCode === ALREADY_OUT_EXIT_CODE)
+    return { isDrained: false, note: `somebody else has disabled ${drain.name}` };
+  // A command that has failed may have done a part of its work.
+  return { isDrained: hasRun, problem };
+};
+
+/** Puts the server back; with `awaitsCheck`, only once it passes HAProxy's own check. Never rejects. */
+export const restoreServer = async (
+  context: ControlContext,
+  drain: Drain,
+  awaitsCheck: boolean,
+): Promise<ControlResult> => {
+  const shell = shellFor(context, drain);
+  if (shell === undefined) return { isDrained: true, problem: `no ssh to ${drain.node}` };
+  if (drain.kind === 'haproxy') return restoreInHaproxy(context, shell, drain, awaitsCheck);
+  const { problem } = await runCommand(shell, drain.undo);
+  return { isDrained: problem !== undefined, problem };
+};

@@ -1,0 +1,116 @@
+/**
+ * Drains the servers of one action before its command, and puts them back when their services work again. A server
+ * whose service does not come back stays drained, and the audit log says so.
+ */
+
+import type { Plan } from '../../model/action.ts';
+import { isGoodOutcome } from '../../model/actions/verbs.ts';
+import type { Drain } from '../../model/drain-schema.ts';
+import { sentenceList } from '../../model/text/phrases.ts';
+import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
+import { isRunning, unitIn } from '../../model/unit-state.ts';
+import { awaitFacts } from '../outcome/await-facts.ts';
+import type { ActionEnd } from '../outcome/goal.ts';
+import { healthStatus } from '../outcome/unit-status.ts';
+import { acceptsInterruption } from '../plan/drains.ts';
+import { type ControlContext, type ControlResult, drainServer, restoreServer } from './balancer-control.ts';
+import type { RunnerOptions } from './runner-options.ts';
+
+/** After a failure, the services get this long to show that they work all the same, ms. */
+const RECHECK_MS = 5000;
+
+/** Resolves with whether new polls show the plan's services working, as they do after a refusal by sudo. */
+const worksAfterFailure = async (
+  options: RunnerOptions,
+  plan: Plan,
+  signal: AbortSignal,
+): Promise<boolean> => {
+  const { clock } = options;
+  const { node } = plan.target;
+  const deadlineMs = clock.activeMs() + RECHECK_MS;
+  const source = { ...options, signal, pollNow: () => options.pollNow(node) };
+  const result = await awaitFacts(source, clock.now(), (sinceMs) => {
+    const cluster = options.cluster();
+    const snapshot = cluster.facts.units.get(node);
+    const works =
+      (snapshot?.atMs ?? 0) >= sinceMs &&
+      instancesWithUnits(cluster, node, [...plan.units, ...plan.propagatesTo]).every(
+        ({ service, unit }) =>
+          isRunning(unitIn(snapshot, unit?.unit ?? '')) &&
+          healthStatus(cluster, service, node, sinceMs).outcome === 'succeeded',
+      );
+    return works || (clock.activeMs() >= deadlineMs ? false : undefined);
+  });
+  return result === true;
+};
+
+export type Drainer = ReturnType<typeof createDrainer>;
+
+export const createDrainer = (
+  options: RunnerOptions,
+  plan: Plan,
+  { signal, onProgress }: Pick<ControlContext, 'signal' | 'onProgress'>,
+) => {
+  const { drains = [] } = plan;
+  const context = { connections: options.connections, clock: options.clock, signal, onProgress };
+  const drained = new Set(drains.filter(({ isLeftOver }) => isLeftOver));
+  const notes: string[] = [];
+
+  const record = (drain: Drain, result: ControlResult): ControlResult => {
+    if (result.isDrained) drained.add(drain);
+    else drained.delete(drain);
+    if (result.note !== undefined) notes.push(result.note);
+    return result;
+  };
+
+  /** Puts back the servers that this action has drained. Older drains stay until their services are verified. */
+  const undo = async (): Promise<void> => {
+    for (const drain of [...drained].filter(({ isLeftOver }) => !isLeftOver))
+      record(drain, await restoreServer(context, drain, false));
+  };
+
+  /** Drains the servers. Resolves with the reason why the command must not be sent; usually with undefined. */
+  const drainAll = async (): Promise<string | undefined> => {
+    for (const drain of drains.filter(({ isLeftOver }) => !isLeftOver)) {
+      const { problem, isLastServer } = record(drain, await drainServer(context, drain));
+      if (signal.aborted) return undefined;
+      if (problem === undefined) continue;
+      if (!isLastServer || !acceptsInterruption(plan))
+        return `${drain.name} could not be drained: ${problem}`;
+      if (drained.has(drain)) record(drain, await restoreServer(context, drain, false));
+      notes.push(`${drain.name} was not drained: ${problem}`);
+    }
+    return undefined;
+  };
+
+  /** Puts the servers back if the action has left their services working. A server that stays out fails the action. */
+  const restoreAll = async (end: ActionEnd): Promise<ActionEnd> => {
+    if (drained.size === 0) return end;
+    const hasSucceeded = isGoodOutcome(end.outcome);
+    // After a timeout or a lost result, the command may still take effect.
+    const isOver = end.outcome === 'failed' || end.outcome === 'not-healthy';
+    if (!hasSucceeded && !(isOver && (await worksAfterFailure(options, plan, signal)))) return end;
+    const problems: string[] = [];
+    for (const drain of [...drained]) {
+      const { problem, note } = record(drain, await restoreServer(context, drain, hasSucceeded));
+      if (problem !== undefined) problems.push(`${drain.name} is not back in service: ${problem}`);
+      else if (drain.isLeftOver && note === undefined) notes.push(`${drain.name} is back in service`);
+    }
+    return hasSucceeded && problems.length > 0
+      ? { ...end, outcome: 'not-healthy', message: `${end.message}, but ${sentenceList(problems)}` }
+      : end;
+  };
+
+  /** Adds to the action's result what has happened to its servers. */
+  const describe = (end: ActionEnd): ActionEnd => {
+    const names = [...drained].map(({ name }) => name);
+    const remarks = names.length === 0 ? notes : [...notes, `still drained: ${sentenceList(names)}`];
+    return {
+      ...end,
+      message: [end.message, ...remarks].join('; '),
+      ...(names.length > 0 && { leftDrained: names }),
+    };
+  };
+
+  return { drainAll, undo, restoreAll, describe };
+};

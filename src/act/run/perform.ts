@@ -1,0 +1,158 @@
+/**
+ * Performs an action that has passed its checks and is in the audit log: drains its servers, sends its commands, waits
+ * for the verb's goal, puts the servers back, looks for regressions, and counts the requests that have failed.
+ */
+
+import type { Action, Plan } from '../../model/action.ts';
+import { isGoodOutcome, isNonBlockingVerb } from '../../model/actions/verbs.ts';
+import type { SshConnection } from '../../observe/ssh/types.ts';
+import type { ActionEnd } from '../outcome/goal.ts';
+import { createGroupVerifier } from '../outcome/groups.ts';
+import type { Comparison } from '../outcome/regression.ts';
+import { requestCostText } from '../outcome/request-cost.ts';
+import { awaitAccessLogs } from '../outcome/requests.ts';
+import { trackAction } from '../outcome/track.ts';
+import type { AdHocOptions } from './ad-hoc.ts';
+import { createDrainer, type Drainer } from './drain.ts';
+import type { RunnerOptions } from './runner-options.ts';
+import { sendCommands } from './send.ts';
+
+export const NOT_SENT: ActionEnd = { outcome: 'cancelled', message: 'cancelled: nothing was sent' };
+
+/** After a drain that took longer than this, the plan is checked against the cluster once more, ms. */
+const RECHECK_AFTER_MS = 3000;
+
+type PerformRequest = AdHocOptions & {
+  /** The sudo password, if one is needed. */
+  readonly input: string | undefined;
+  /** If set, the job of a timer is watched until it ends, or until this signal aborts. */
+  readonly awaitsJobEnd?: AbortSignal | undefined;
+  readonly comparisons: readonly (Comparison | undefined)[];
+  /** Polls the cluster, and resolves with the objections to the plan. */
+  readonly checkAgain: () => Promise<readonly string[]>;
+  /** Called before anything is changed on a node. */
+  readonly onSend: () => void;
+  readonly onChange: (change: Partial<Action>) => void;
+};
+
+type Performance = PerformRequest & {
+  readonly options: RunnerOptions;
+  readonly plan: Plan;
+  readonly connection: SshConnection;
+  readonly drainer: Drainer;
+};
+
+/** Drains the plan's servers. Resolves with the end of the action if its commands must not be sent. */
+const drainFirst = async ({
+  options,
+  drainer,
+  signal,
+  checkAgain,
+}: Performance): Promise<ActionEnd | undefined> => {
+  const startedAtMs = options.clock.monotonic();
+  const problem = await drainer.drainAll();
+  const hasWaited = options.clock.monotonic() - startedAtMs > RECHECK_AFTER_MS;
+  const [objection = problem] = problem === undefined && hasWaited ? await checkAgain() : [];
+  if (objection === undefined && !signal.aborted) return undefined;
+  await drainer.undo();
+  return signal.aborted
+    ? { ...NOT_SENT, message: 'cancelled while draining; the service was not touched' }
+    : { outcome: 'refused', message: `${objection}; the service was not touched` };
+};
+
+const preparationText = (command: readonly string[]): string =>
+  command.includes('daemon-reload') ? 'reading the unit files' : 'clearing the start limit';
+
+/** Sends the commands. Resolves with their result, and with the time at which the last one left. */
+const send = async (performance: Performance) => {
+  const { options, plan, connection, onSend, onChange } = performance;
+  const { clock } = options;
+  let sentAt = { wallMs: clock.now(), monotonicMs: clock.monotonic() };
+  const result = await sendCommands(options, plan, connection, {
+    ...performance,
+    onCommand: (command, isLast) => {
+      onSend();
+      sentAt = { wallMs: clock.now(), monotonicMs: clock.monotonic() };
+      if (isLast) onChange({ phase: 'running', message: `${command.join(' ')} runs on ${connection.node}` });
+      else onChange({ message: preparationText(command) });
+    },
+  });
+  return { result, sentAt };
+};
+
+const withDaemonReloadError = (end: ActionEnd, error: string | undefined): ActionEnd =>
+  error === undefined
+    ? end
+    : {
+        ...end,
+        outcome: end.outcome === 'succeeded' ? 'unverified' : end.outcome,
+        message: `${end.message}; the old unit file was used, because daemon-reload failed with ${error}`,
+      };
+
+/** Sends the commands, waits for the verb's goal, and then lets the comparisons look for regressions. */
+const sendAndVerify = async (performance: Performance): Promise<ActionEnd> => {
+  const { options, plan, signal, awaitsJobEnd, drainer, onChange } = performance;
+  const { clock } = options;
+  const snapshotBefore = options.cluster().facts.units.get(plan.target.node);
+  const verifyGroups = createGroupVerifier(options, plan, signal);
+  const { result, sentAt } = await send(performance);
+  if ('outcome' in result) return drainer.restoreAll(withDaemonReloadError(result, result.daemonReloadError));
+  const { lost: lostResult, lastLine, daemonReloadError } = result;
+  // With `hasReturned`, the action is only being watched, and no longer makes others on its node be refused.
+  // The job of a timer runs in parallel with other work, just as when its timer starts it.
+  const hasReturned =
+    lostResult === undefined && (plan.isJob || !isNonBlockingVerb(plan.verb)) && !plan.customCommand?.reboots;
+  const onProgress = (message: string, stage = message): void =>
+    onChange({ phase: 'watching', message, stage, ...(hasReturned && { hasReturned }) });
+  const trackedEnd = await trackAction({
+    options,
+    plan,
+    snapshotBefore,
+    lostResult,
+    sentAtMs: sentAt.monotonicMs,
+    // A command that did not return may have taken effect at any time since it was sent.
+    sinceMs:
+      lostResult === undefined || plan.customCommand ? clock.now() : Math.min(sentAt.wallMs, clock.now()),
+    signal: awaitsJobEnd ? AbortSignal.any([signal, awaitsJobEnd]) : signal,
+    awaitsJobEnd: awaitsJobEnd !== undefined,
+    onProgress,
+    onRuns: (runs) => onChange({ runs }),
+  });
+  let end = await drainer.restoreAll(await verifyGroups(trackedEnd, onProgress));
+  const restoredAtMs = clock.now();
+  for (const compare of performance.comparisons) {
+    if (compare !== undefined && isGoodOutcome(end.outcome)) end = await compare(end, onProgress);
+  }
+  // The comparisons of a restart or a reload have waited for the logs already.
+  if (plan.customCommand?.reboots && isGoodOutcome(end.outcome))
+    await awaitAccessLogs(options, restoredAtMs, signal, onProgress);
+  return {
+    ...withDaemonReloadError(end, daemonReloadError),
+    exitCode: lostResult === undefined ? 0 : lostResult.exitCode,
+    ...(end.outcome === 'succeeded' && { lastLine }),
+  };
+};
+
+/** Resolves with the verified result of the action. Never rejects. */
+export const performAction = async (
+  options: RunnerOptions,
+  plan: Plan,
+  connection: SshConnection,
+  request: PerformRequest,
+): Promise<ActionEnd> => {
+  const { signal, onSend, onChange } = request;
+  const onProgress = (message: string): void => onChange({ message, stage: message });
+  const drainer = createDrainer(options, plan, { signal, onProgress });
+  const performance = { ...request, options, plan, connection, drainer };
+  if (signal.aborted) return drainer.describe(NOT_SENT);
+  const before = options.cluster();
+  if (plan.drains !== undefined) {
+    onSend();
+    onChange({ phase: 'running', message: 'asking the load balancer' });
+    const earlyEnd = await drainFirst(performance);
+    if (earlyEnd !== undefined) return drainer.describe(earlyEnd);
+  }
+  const end = drainer.describe(await sendAndVerify(performance));
+  const cost = requestCostText(before, options.cluster(), [plan], isGoodOutcome(end.outcome));
+  return cost === undefined ? end : { ...end, message: `${end.message}; ${cost}` };
+};

@@ -1,0 +1,37 @@
+/** Defines a drain in a plan, and a server that an action has left drained. drain.ts names and describes them. */
+import * as z from 'zod';
+import { type Shape, targetSchema } from './schema.ts';
+
+const argv = z.array(z.string());
+
+const commonKeys = {
+  /** Identifies the server in the audit log, and names it: "web/node02 in haproxy on node01". */
+  name: z.string(),
+  /** The node on which the commands run. */
+  node: z.string(),
+  /** An earlier action has left the server drained, so this one only puts it back. */
+  isLeftOver: z.literal(true).optional(),
+};
+
+export const drainSchema = z.discriminatedUnion('kind', [
+  z.object({
+    ...commonKeys,
+    kind: z.literal('haproxy'),
+    /** The command that passes its standard input to the runtime API. */
+    client: argv,
+    backend: z.string(),
+    server: z.string(),
+  }),
+  z.object({ ...commonKeys, kind: z.literal('commands'), run: argv, undo: argv }),
+]);
+export type Drain = Shape<typeof drainSchema>;
+export type HaproxyDrain = Extract<Drain, { readonly kind: 'haproxy' }>;
+
+/** A server that an action has drained and not put back, according to the audit log. */
+export const leftDrainedSchema = z.object({
+  name: z.string(),
+  target: targetSchema,
+  /** When the action began, ms since the epoch. */
+  sinceMs: z.number(),
+});
+export type LeftDrained = Shape<typeof leftDrainedSchema>;

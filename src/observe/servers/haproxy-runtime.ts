@@ -1,0 +1,118 @@
+/**
+ * Talks to HAProxy's runtime API on a node, as section 9.3 of its management guide describes it. The API answers an
+ * unknown command or server with a text and no error code, so callers read the state again after a change.
+ */
+
+import type { LiveServer } from '../../model/backends.ts';
+import type { Command } from '../collect/parts.ts';
+import { linesOf } from '../collect/parts.ts';
+import type { NodeShell } from '../collect/shell.ts';
+import { asRoot, type RootAccess } from '../sudo/as-root.ts';
+
+const SOCKET_PATH = /^\/[\w./-]{1,106}$/u;
+/** Names are sent back in a command, in which a semicolon would begin another one. */
+const NAME = /^\w[\w.:-]{0,99}$/u;
+const MAX_OUTPUT_BYTES = 8 * 1024 ** 2;
+
+const PERL_CLIENT = '$s = IO::Socket::UNIX->new(shift) or exit 1; print $s scalar <STDIN>; print <$s>';
+
+/** The programs that can connect to a Unix socket. Few hosts lack both: Debian's base system has Perl. */
+const CLIENTS: Readonly<Record<string, (socket: string) => Command>> = {
+  // By default, socat waits only half a second for the response.
+  socat: (socket) => ['-t', '5', 'stdio', `unix-connect:${socket}`],
+  perl: (socket) => ['-MIO::Socket::UNIX', '-e', PERL_CLIENT, socket],
+};
+
+/** Whether a command in sudo's log is one of `CLIENTS`. The audit log has the changes that they make. */
+export const isRuntimeClient = (command: string): boolean =>
+  /^\S*\/(?:socat -t 5 stdio unix-connect:|perl -MIO::Socket::UNIX .{0,80}new\(shift\))/u.test(command) &&
+  command.includes('haproxy');
+
+const SURVEY = `command -v ${Object.keys(CLIENTS).join(' || command -v ')}; test -w "$0" && echo writable; true`;
+
+/**
+ * Resolves with the command that connects to the socket, or with why this account cannot. A sudo that needs a password
+ * is not used, because the password and the API's commands would share the standard input. Never rejects.
+ */
+export const findClient = async (
+  shell: NodeShell,
+  socket: string | undefined,
+  { mode }: RootAccess,
+): Promise<{ readonly client: Command } | { readonly problem: string }> => {
+  if (socket === undefined || !SOCKET_PATH.test(socket))
+    return { problem: 'it has no Unix "stats socket" with "level admin"' };
+  const lines = await shell.lines(['sh', '-c', SURVEY, socket]);
+  if (lines === undefined) return { problem: 'its node did not answer' };
+  const program = Object.keys(CLIENTS).find((name) => lines.some((line) => line.endsWith(`/${name}`)));
+  const args = program && CLIENTS[program]?.(socket);
+  if (!args) return { problem: 'its node has neither socat nor perl' };
+  const client = [program, ...args];
+  if (lines.includes('writable')) return { client };
+  const permitted = mode === 'silent' ? await asRoot(shell, client, { mode }) : undefined;
+  return permitted !== undefined && 'argv' in permitted
+    ? { client: permitted.argv }
+    : { problem: `this account may not use ${socket} (see docs/rights.md)` };
+};
+
+/** The bits of `srv_admin_state`. One more bit says that the configuration once disabled the server. */
+const FORCED_DRAIN = 0x08;
+const DISABLED_AT_START = 0x04;
+const RUNNING = '2';
+
+/** Parses the rows of a table whose header line begins with `# FIRST`. */
+const rowsOf = (lines: readonly string[], firstColumn: string, separator: string) => {
+  const start = lines.findIndex((line) => line.startsWith(`# ${firstColumn}${separator}`));
+  const end = lines.indexOf('', start);
+  const columns = lines[start]?.slice(2).split(separator) ?? [];
+  return (start < 0 ? [] : lines.slice(start + 1, end < 0 ? undefined : end)).map((line) => {
+    const values = line.split(separator);
+    return (column: string): string => values[columns.indexOf(column)] ?? '';
+  });
+};
+
+const adminStateOf = (flags: number, weight: number): LiveServer['admin'] => {
+  if ((flags & ~(FORCED_DRAIN | DISABLED_AT_START)) !== 0 || weight === 0) return 'disabled';
+  return flags & FORCED_DRAIN ? 'drained' : 'ready';
+};
+
+export type RuntimeServer = LiveServer & {
+  readonly backend: string;
+  readonly name: string;
+  /** The requests or connections that the server has, or that are queued for it. */
+  readonly sessions: number;
+  readonly isHttp: boolean;
+};
+
+/** Parses the responses to `show servers state` and `show stat`. A server that is not in both is left out. */
+const parseServers = (output: string): readonly RuntimeServer[] => {
+  const lines = linesOf(output);
+  const stats = new Map(
+    rowsOf(lines, 'pxname', ',').map((row) => [`${row('pxname')}/${row('svname')}`, row]),
+  );
+  return rowsOf(lines, 'be_id', ' ').flatMap((row): RuntimeServer | [] => {
+    const backend = row('be_name');
+    const name = row('srv_name');
+    const stat = stats.get(`${backend}/${name}`);
+    if (stat === undefined || !NAME.test(backend) || !NAME.test(name)) return [];
+    return {
+      backend,
+      name,
+      admin: adminStateOf(Number(row('srv_admin_state')), Number(row('srv_uweight'))),
+      isUp: row('srv_op_state') === RUNNING,
+      sessions: Number(stat('scur')) + Number(stat('qcur')) || 0,
+      isHttp: stat('mode') === 'http',
+    };
+  });
+};
+
+/** Sends `change`, if given, and resolves with all servers after it; undefined without a valid response. */
+export const queryServers = async (
+  shell: NodeShell,
+  client: Command,
+  change?: string,
+): Promise<readonly RuntimeServer[] | undefined> => {
+  const input = `${[...(change ? [change] : []), 'show servers state', 'show stat -1 4 -1'].join('; ')}\n`;
+  const result = await shell.run(client, { input, maxBytes: MAX_OUTPUT_BYTES });
+  const servers = result.ok && result.exitCode === 0 && !result.truncated ? parseServers(result.stdout) : [];
+  return servers.length === 0 ? undefined : servers;
+};

@@ -1,0 +1,74 @@
+/** Builds the lines of the confirmation about the steps before the main command: test, daemon-reload and drain. */
+
+import { knownImpact } from '../../diagnose/what-if/sentence.ts';
+import type { Plan } from '../../model/action.ts';
+import { unitLabel } from '../../model/actions/action-name.ts';
+import { DRAIN_WAIT_MS, drainCommandLines } from '../../model/drain.ts';
+import { listNodes } from '../../model/text/name-lists.ts';
+import { sentenceList } from '../../model/text/phrases.ts';
+import { type Detail, type Entry, labelledEntries, optionalEntry, spanText } from './entry.ts';
+
+const nodesOf = (items: readonly { readonly node: string }[]): string =>
+  listNodes([...new Set(items.map(({ node }) => node))]);
+
+/** A failed test has no entry here, because it is a refusal or a hazard. */
+const testEntries = (plans: readonly Plan[], detail: Detail): readonly Entry[] => {
+  const results = plans.flatMap(({ target: { node }, configTests = [] }) =>
+    configTests.map((result) => ({ ...result, node })),
+  );
+  const { passed = [], 'not-run': notRun = [], failed = [] } = Object.groupBy(results, ({ state }) => state);
+  const commands =
+    detail === 'full' ? `: ${sentenceList([...new Set(passed.map((one) => one.detail))])}` : '.';
+  const passedText = `The configuration test passes on ${nodesOf(passed)}${commands}`;
+  const notRunTexts = [...Map.groupBy(notRun, (one) => one.detail)].map(
+    ([reason, group]) =>
+      `The configuration of ${sentenceList([...new Set(group.map(({ unit }) => unitLabel(unit)))])} on ${nodesOf(group)} is not tested: ${reason}.`,
+  );
+  return [
+    ...optionalEntry('test', passed.length > 0 && failed.length === 0 ? passedText : undefined, 'ok'),
+    ...labelledEntries('test', notRunTexts, 'degraded'),
+  ];
+};
+
+const daemonReloadEntries = (plans: readonly Plan[]): readonly Entry[] => {
+  const targets = plans
+    .filter(({ commands }) => commands.slice(0, -1).some((argv) => argv.at(-1) === 'daemon-reload'))
+    .map(({ target }) => target);
+  const text = `A unit file has changed on ${nodesOf(targets)}, so daemon-reload runs first.`;
+  return optionalEntry('unit file', targets.length === 0 ? undefined : text);
+};
+
+/** Returns the promise of a drain, or the warning that requests will fail. */
+const drainEntries = (plans: readonly Plan[], detail: Detail): readonly Entry[] => {
+  const drains = plans.flatMap((plan) => plan.drains ?? []);
+  const reasons = [...new Set(plans.flatMap(({ undrained = [] }) => undrained))];
+  const { leftOver = [], fresh = [] } = Object.groupBy(drains, ({ isLeftOver }) =>
+    isLeftOver ? 'leftOver' : 'fresh',
+  );
+  const isHaproxy = fresh.every(({ kind }) => kind === 'haproxy');
+  const isHarmless =
+    reasons.length === 0 &&
+    plans.every(({ users, risk }) => knownImpact(users).length === 0 && risk === undefined);
+  const nodes = plans.length > 1 ? 'each node' : plans[0]?.target.node;
+  const promise = `${isHaproxy ? 'HAProxy' : 'The balancer'} drains ${nodes} first${isHarmless ? ', so no request should fail' : ''}.`;
+  const wait = detail === 'full' && isHaproxy ? ` Open requests get up to ${spanText(DRAIN_WAIT_MS)}.` : '';
+  const restoration = `${sentenceList(leftOver.map(({ name }) => name))} is put back once it is healthy.`;
+  return [
+    ...labelledEntries(
+      'drain',
+      reasons.map((reason) => `Some requests will probably fail, because ${reason}.`),
+      'flag',
+    ),
+    ...optionalEntry('drain', fresh.length > 0 ? `${promise}${wait}` : undefined, 'ok'),
+    ...optionalEntry('drain', leftOver.length > 0 ? restoration : undefined, 'ok'),
+    ...(detail === 'full' ? (plans[0]?.drains ?? []).flatMap(drainCommandLines) : []).flatMap((line) =>
+      optionalEntry('', line),
+    ),
+  ];
+};
+
+export const preparationEntries = (plans: readonly Plan[], detail: Detail): readonly Entry[] => [
+  ...testEntries(plans, detail),
+  ...drainEntries(plans, detail),
+  ...daemonReloadEntries(plans),
+];

@@ -1,0 +1,55 @@
+/** Turns the labelled entries of a plan into the plain lines of the brief confirmation, which has no labels. */
+
+import type { Tone } from '../../hooks/screen/theme.ts';
+import { isVerb } from '../../model/actions/verbs.ts';
+import type { Entry } from './entry.ts';
+
+/** The words that replace a label whose text is no sentence by itself. */
+const OPENINGS: Readonly<Record<string, string>> = {
+  refused: 'Refused: ',
+  'not proved': 'Not known to be safe: ',
+  quorum: 'Quorum ',
+  command: 'Command: ',
+  'last run': 'Last run: ',
+  waits: 'Waits ',
+  pending: 'Pending: ',
+  order: 'Order: ',
+  nodes: 'Nodes: ',
+  skips: 'Skips ',
+  'for you': 'Left to you: ',
+  safer: 'Safer: ',
+  starts: 'Starts ',
+  leaves: 'Leaves ',
+  'left down': 'Left down: ',
+  'to undo': 'To undo: ',
+  'if it fails': 'If it fails, ',
+  'counts as': 'Counts as ',
+  erases: 'Erases ',
+  state: 'State: ',
+  selected: 'Selected: ',
+};
+
+const MARKERS: Partial<Record<Tone, Entry['marker']>> = {
+  ok: 'check',
+  degraded: 'warning',
+  flag: 'warning',
+  down: 'warning',
+};
+
+const openingOf = (label: string): string => (isVerb(label) ? 'Applies to ' : (OPENINGS[label] ?? ''));
+
+/** Each line keeps its label, by which the layout recognises the warnings. Its `marker` is shown instead. */
+export const asSentences = (entries: readonly Entry[]): readonly Entry[] =>
+  entries.map((entry, index) => {
+    const label = entries.slice(0, index + 1).findLast((one) => one.label !== '')?.label ?? '';
+    const opening = openingOf(label);
+    // The further lines of a list, such as the stages of a fix, stand below its first.
+    const isListItem = entry.label === '' && label !== 'quorum' && opening.endsWith(': ');
+    const marker = label === 'state' ? undefined : MARKERS[entry.tone];
+    return {
+      ...entry,
+      text: `${isListItem ? '' : opening}${entry.text}`,
+      indent: isListItem && label === 'order' ? opening.length : 0,
+      marker: marker ?? 'none',
+    };
+  });

@@ -1,0 +1,161 @@
+/** Tests routine changes on real software: configuration tests, drains, failed reloads and changed unit files. */
+
+import { expect, it } from 'vitest';
+import { confirmDialog } from '../../../e2e/confirm.ts';
+import { healthyPattern } from '../../../helpers/screen-text.ts';
+import {
+  addDropIn,
+  holdStart,
+  onHost,
+  operatorWithConfig,
+  operatorWithoutConfig,
+  sh,
+  unitProperty,
+  waitForStatusHeadline,
+} from '../../hosts.ts';
+
+const HEALTHY = healthyPattern({ nodes: 3 });
+
+const allowDraining = () => sh('node01', 'usermod -aG haproxy ops');
+
+/** Returns HAProxy's status of a web server, such as UP or DRAIN. */
+const serverStatus = async (node: string): Promise<string | undefined> => {
+  const query = 's.connect("/run/haproxy/admin.sock"); s.send(b"show stat\\n"); print(s.makefile().read())';
+  const csv = await onHost(
+    'node01',
+    'python3',
+    '-c',
+    `import socket; s = socket.socket(socket.AF_UNIX); ${query}`,
+  );
+  return csv
+    .split('\n')
+    .find((line) => line.startsWith(`web,${node},`))
+    ?.split(',')[17];
+};
+
+it('a syntax error refuses every reload and restart with its file and line, and nothing is touched', async () => {
+  const operator = operatorWithoutConfig();
+  for (const [node, unit, file] of [
+    ['node02', 'nginx', '/etc/nginx/conf.d/typo.conf'],
+    ['node02', 'php8.2-fpm', '/etc/php/8.2/fpm/pool.d/www.conf'],
+    ['node01', 'haproxy', '/etc/haproxy/haproxy.cfg'],
+    ['node03', 'ssh', '/etc/ssh/sshd_config'],
+  ] as const) {
+    const line = await sh(node, `echo 'bogus = on;' >>${file}; wc -l <${file}`);
+    const changedAt = await unitProperty(node, unit, 'StateChangeTimestampMonotonic');
+    for (const verb of ['reload', 'restart']) {
+      const { exitCode, stdout } = await operator.run(verb, `${unit}@${node}`, '--confirm', unit);
+      expect(stdout).toMatch(new RegExp(`^refused: .*${file}(?::|: line )${line}\\b`, 'mu'));
+      expect(exitCode).toBe(2);
+    }
+    expect(await unitProperty(node, unit, 'StateChangeTimestampMonotonic')).toBe(changedAt);
+  }
+});
+
+it('a rolling restart warns without the rights to drain, and fails no request with them', async () => {
+  const operator = operatorWithoutConfig();
+  const restart = async (flag: string) =>
+    (await operator.run('restart', 'php8.2-fpm', '--rolling', flag)).stdout;
+  expect(await restart('--dry-run')).toMatch(
+    /Some requests will probably fail, .* may not use \/run\/haproxy/u,
+  );
+  await allowDraining();
+  // Without a drain, the requests of these seconds would fail.
+  for (const node of ['node01', 'node02'] as const)
+    await addDropIn(node, 'php8.2-fpm', '[Service]\nExecStopPost=sleep 4');
+  const { stdout } = await operator.run('restart', 'php8.2-fpm', '--rolling', '--confirm', 'php8.2-fpm');
+  expect(stdout).toMatch(/^succeeded .*; none of \d+ requests to haproxy failed$/mu);
+  expect([await serverStatus('node01'), await serverStatus('node02')]).toEqual(['UP', 'UP']);
+  expect(operator.audit()).toContainEqual(
+    expect.objectContaining({ phase: 'intent', drains: ['web/node02 in haproxy on node01'] }),
+  );
+});
+
+it('the next console shows the server that a killed one has left drained, and puts it back', async () => {
+  await allowDraining();
+  const operator = operatorWithoutConfig();
+  const releaseStart = await holdStart('node02', 'php8.2-fpm');
+  const killedRun = operator.run('restart', 'php8.2-fpm@node02', '--confirm', 'php8.2-fpm');
+  await expect.poll(() => serverStatus('node02')).toBe('DOWN');
+  process.kill(Number(operator.audit()[0]?.pid), 'SIGKILL');
+  await killedRun;
+  await releaseStart();
+  await expect.poll(() => serverStatus('node02')).toBe('DRAIN');
+  await waitForStatusHeadline(operator, /php8\.2-fpm on node02 is still drained/u);
+
+  const session = await operator.open(120, 40);
+  await session.until(/is still drained.*haproxy/su);
+  await session.press(':', ...'undrain', 'enter');
+  await confirmDialog(session);
+  await session.until(HEALTHY);
+  await expect.poll(() => serverStatus('node02')).toBe('UP');
+});
+
+it('the commands of the topology drain a server around its restart', async () => {
+  const note = (step: string) => [
+    'sh',
+    '-c',
+    `echo ${step} $0 $(systemctl show -P MainPID nginx) >>/tmp/lb`,
+    '{node}',
+  ];
+  const service = { name: 'nginx', unit: 'nginx.service', drain: { run: note('out'), undo: note('in') } };
+  const operator = operatorWithConfig('topology: topology.yaml\nnodes: [node01, node02]', {
+    'topology.yaml': JSON.stringify({ name: 'site', services: [service] }),
+  });
+  const oldPid = await unitProperty('node02', 'nginx', 'MainPID');
+  const { exitCode, stdout } = await operator.run('restart', 'nginx@node02', '--confirm', 'nginx');
+  expect(exitCode, stdout).toBe(0);
+  const newPid = await unitProperty('node02', 'nginx', 'MainPID');
+  expect(await sh('node02', 'cat /tmp/lb')).toBe(`out node02 ${oldPid}\nin node02 ${newPid}`);
+});
+
+it('a reload that PgBouncer rejects fails each time, and stays the headline until one works', async () => {
+  const operator = operatorWithoutConfig();
+  const reload = async () => (await operator.run('reload', 'pgbouncer', '--confirm', 'pgbouncer')).stdout;
+  await sh('node03', 'echo "bogus = 1" >>/etc/pgbouncer/pgbouncer.ini');
+  for (const _ of ['first', 'second']) expect(await reload()).toMatch(/^failed .*bogus/mu);
+  expect((await operator.status()).headline.summary).toBe('The last reload of PgBouncer on node03 failed.');
+  await sh('node03', 'sed -i /^bogus/d /etc/pgbouncer/pgbouncer.ini');
+  await reload();
+  expect((await operator.status()).headline.summary).toMatch(HEALTHY);
+});
+
+it('restarts of cron, sshd and journald take a plain yes', async () => {
+  const operator = operatorWithoutConfig();
+  for (const unit of ['cron', 'ssh', 'systemd-journald']) {
+    const { exitCode, stdout } = await operator.run('restart', `${unit}@node03`, '--yes');
+    expect(exitCode, stdout).toBe(0);
+  }
+});
+
+it('a corrected unit file is loaded before the restart, and the service can be enabled and edited', async () => {
+  const unitFile = '/etc/systemd/system/desk.service';
+  const lines = ['[Service]', 'User=tickets', 'Restart=on-failure', 'ExecStart=/bin/sleep 1d'];
+  await sh(
+    'node03',
+    `printf '%s\\n' ${[...lines, '[Install]', 'WantedBy=multi-user.target'].map((line) => `'${line}'`).join(' ')} >${unitFile}
+    printf '#!/bin/sh\\nsed -i "3a [Service]\\\\\\\\nEnvironment=A=1" "$1"\\n' >/usr/local/bin/editor
+    chmod +x /usr/local/bin/editor
+    echo 'ops ALL=(root) NOPASSWD: /usr/bin/systemctl' >/etc/sudoers.d/all; systemctl enable --now desk`,
+  );
+  await expect.poll(() => unitProperty('node03', 'desk', 'ActiveState')).toBe('failed');
+  await sh('node03', `sed -i s/tickets/ops/ ${unitFile}`);
+  const operator = operatorWithoutConfig();
+  const { stdout } = await operator.run('status');
+  expect(stdout).toContain('restart desk on node03 with its changed unit file');
+  expect(stdout).not.toContain('User=');
+  expect(await operator.run('restart', 'desk', '--yes')).toMatchObject({ exitCode: 0 });
+
+  await sh('node03', 'systemctl disable desk');
+  expect(await operator.run('systemctl', 'enable', 'desk', '--yes')).toMatchObject({ exitCode: 0 });
+  expect(await unitProperty('node03', 'desk', 'UnitFileState')).toBe('enabled');
+
+  const session = await operator.open(120, 40);
+  await session.until(HEALTHY);
+  await session.press('/', ...'desk', 'enter', ':', ...'unit file', 'enter');
+  await session.until(/ExecStart=\/bin\/sleep/u);
+  await session.press('e');
+  await confirmDialog(session);
+  await session.until(/Environment=A=1.*Restart desk on node03\?/su);
+  expect(await unitProperty('node03', 'desk', 'Environment')).toBe('A=1');
+});

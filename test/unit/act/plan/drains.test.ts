@@ -1,0 +1,153 @@
+/** Tests which servers a plan drains. HAProxy runs on node01, and has one server on each of the two nodes. */
+
+import { describe, expect, it } from 'vitest';
+import { objectionsSinceConfirmation } from '../../../../src/act/plan/compare-plans.ts';
+import type { BalancerRuntime, LiveServer } from '../../../../src/model/backends.ts';
+import type { Observation } from '../../../../src/model/observation.ts';
+import { refuseConnections, START_MS } from '../../diagnose/world.ts';
+import { loggedServers, poolServer } from './balancer-facts.ts';
+import { planOn, STOPPED, smallCluster } from './small-cluster.ts';
+
+const READY: LiveServer = { admin: 'ready', isUp: true };
+const DRAINED: LiveServer = { admin: 'drained', isUp: true };
+const SERVER = 'web/web-node01 in haproxy on node01';
+const LISTENER = { checks: [{ id: 'port', kind: 'tcp', port: 80 }], interchangeable: true };
+
+const servers = (
+  first: LiveServer | undefined,
+  second: LiveServer | undefined,
+  access: Omit<BalancerRuntime, 'atMs'> = { client: ['socat'] },
+): Observation => {
+  const pool = [poolServer('node01', { live: first }), poolServer('node02', { live: second })];
+  const runtime = { atMs: START_MS, ...access };
+  return {
+    kind: 'pools',
+    node: 'node01',
+    response: [{ unit: 'haproxy.service', pools: [{ name: 'web', servers: pool }], runtime }],
+  };
+};
+
+const leftDrained = (sinceMs = START_MS): Observation => ({
+  kind: 'leftDrained',
+  node: 'node01',
+  response: [{ name: SERVER, target: { kind: 'instance', service: 'nginx', node: 'node01' }, sinceMs }],
+});
+
+const site = (...observations: readonly Observation[]) =>
+  smallCluster({
+    services: {
+      'php-fpm': {},
+      nginx: { ...LISTENER, needs: [{ service: 'php-fpm', sameNode: true }] },
+      haproxy: { needs: ['nginx'] },
+    },
+    units: { 'haproxy@node02': STOPPED },
+    observations: [loggedServers('node01'), ...observations],
+  });
+
+describe('with the runtime API of HAProxy', () => {
+  it.each([
+    ['restart', 'nginx@node01', [SERVER]],
+    ['restart', 'php-fpm@node01', [SERVER]],
+    ['reload', 'php-fpm@node01', [SERVER]],
+    ['reload', 'nginx@node01', undefined],
+    ['stop', 'nginx@node01', undefined],
+  ] as const)('a %s of %s drains %j', (verb, target, names) => {
+    const { drains } = planOn(site(servers(READY, READY)), verb, target);
+    expect(drains?.map(({ name }) => name)).toEqual(names);
+  });
+
+  it.each([DRAINED, { admin: 'disabled', isUp: true }, { admin: 'ready', isUp: false }] as const)(
+    'the last server is not drained, and needs the name, if its peer is %j',
+    (peer) => {
+      const plan = planOn(
+        site(servers(READY, peer), loggedServers('node01', { node02: 'down' })),
+        'restart',
+        'nginx@node01',
+      );
+      expect(plan).toMatchObject({
+        undrained: [expect.stringContaining('last server')],
+        confirmationText: 'nginx',
+      });
+      expect(plan.drains).toBeUndefined();
+    },
+  );
+
+  it('a server that somebody else has drained is neither drained nor put back', () => {
+    const cluster = site(servers(DRAINED, READY));
+    expect(planOn(cluster, 'restart', 'nginx@node01').drains).toBeUndefined();
+    expect(planOn(cluster, 'undrain', 'nginx@node01').refusals).toEqual([
+      'no action is known to have left nginx on node01 drained',
+    ]);
+  });
+
+  it('the plan says why requests will fail without the rights, which also voids an earlier confirmation', () => {
+    const plan = planOn(
+      site(servers(undefined, undefined, { problem: 'no rights' })),
+      'restart',
+      'nginx@node01',
+    );
+    expect(plan.undrained).toEqual(['haproxy on node01 cannot drain a server: no rights']);
+    const confirmed = planOn(site(servers(READY, READY)), 'restart', 'nginx@node01');
+    expect(objectionsSinceConfirmation(confirmed, plan, START_MS).join()).toContain('no rights');
+  });
+
+  it('a confirmation is void if a server that needed no drain is back in service', () => {
+    const confirmed = planOn(site(servers(DRAINED, READY)), 'restart', 'nginx@node01');
+    const current = planOn(site(servers(READY, READY)), 'restart', 'nginx@node01');
+    expect(objectionsSinceConfirmation(confirmed, current, START_MS).join()).toContain('drained first');
+  });
+
+  it('a reload of HAProxy needs the name while a server is out of service', () => {
+    const cluster = site(loggedServers('node01', { node02: 'maintenance' }));
+    expect(planOn(cluster, 'reload', 'haproxy@node01').hazards).toEqual([
+      'haproxy on node01 may forget that web/web-node02 is out of service',
+    ]);
+    expect(planOn(site(servers(READY, DRAINED)), 'reload', 'haproxy@node01').hazards).toHaveLength(1);
+    expect(planOn(site(), 'reload', 'haproxy@node01').confirmationText).toBeUndefined();
+  });
+});
+
+describe('a server that an action has left drained', () => {
+  const STILL_DRAINED = [servers(DRAINED, READY), loggedServers('node01', { node01: 'maintenance' })];
+
+  it("is reported, until the balancer's log shows it in service", () => {
+    const kindsIn = (...observations: Observation[]) =>
+      site(...observations).findings.map(({ kind }) => kind);
+    expect(kindsIn(...STILL_DRAINED, leftDrained())).toContain('left-drained');
+    expect(kindsIn(leftDrained())).not.toContain('left-drained');
+  });
+
+  it.each(['undrain', 'restart'] as const)('is put back by the next %s', (verb) => {
+    const plan = planOn(site(...STILL_DRAINED, leftDrained()), verb, 'nginx@node01');
+    expect(plan).toMatchObject({ refusals: [], drains: [{ name: SERVER, isLeftOver: true }] });
+  });
+
+  it('is put back only on request after a day', () => {
+    const cluster = site(...STILL_DRAINED, leftDrained(START_MS - 86_400_000));
+    expect(planOn(cluster, 'restart', 'nginx@node01').drains).toBeUndefined();
+    expect(planOn(cluster, 'undrain', 'nginx@node01').drains).toHaveLength(1);
+  });
+});
+
+describe('with the commands of the topology', () => {
+  const drain = { run: ['lb', 'out', '{node}', '{address}'], undo: ['lb', 'in', '{node}'], on: 'node02' };
+  const services = { app: { ...LISTENER, drain } };
+
+  it('the commands name the node of the instance, and run on the node of the balancer', () => {
+    expect(planOn(smallCluster({ services }), 'restart').drains).toMatchObject([
+      { node: 'node02', run: ['lb', 'out', 'node01', '10.0.0.1'], undo: ['lb', 'in', 'node01'] },
+    ]);
+  });
+
+  it('the last instance is not drained', () => {
+    const plan = planOn(
+      smallCluster({
+        services,
+        units: { 'app@node02': STOPPED },
+        responses: refuseConnections('app@node02'),
+      }),
+      'restart',
+    );
+    expect([plan.drains, plan.undrained]).toEqual([undefined, ['node01 has the last app in service']]);
+  });
+});
