@@ -25,14 +25,28 @@ const WORKING_AFTER_MS = 5000;
 /** `WORKING_AFTER_MS` for a unit whose time between crashes is not known, ms. */
 const WORKING_AFTER_UNKNOWN_GAP_MS = 30_000;
 
+/** A loop of short runs is over once a run has lasted `factor` times as long as they did, and at least `minMs`. */
+const OUTLIVED = { factor: 5, minMs: 8000 };
+
+/** How long a unit must stay up to end a series with this time between crashes, ms. */
+const quietMsOf = (everyMs: number | undefined, { restartMs = 0 }: UnitFacts): number => {
+  // If the time between crashes is not known, the journal may yet show it.
+  if (everyMs === undefined) return MAX_EPISODE_GAP_MS;
+  const runMs = everyMs - restartMs;
+  return Math.min(seriesQuietMs(everyMs), Math.max(OUTLIVED.minMs, OUTLIVED.factor * runMs));
+};
+
 /**
  * Returns the series after the unit has been up for `upMs`; undefined if it is over. A series is paused while the unit
  * counts as working, although it may crash again.
  */
-const afterUptime = (upMs: number, { isPaused: _, ...series }: CrashSeries): CrashSeries | undefined => {
+const afterUptime = (
+  unit: UnitFacts,
+  upMs: number,
+  { isPaused: _, ...series }: CrashSeries,
+): CrashSeries | undefined => {
   const everyMs = episodeIntervalMs(series) ?? series.gapMs;
-  // If the time between crashes is not known, the journal may yet show it.
-  if (upMs >= (everyMs === undefined ? MAX_EPISODE_GAP_MS : seriesQuietMs(everyMs))) return undefined;
+  if (upMs >= quietMsOf(everyMs, unit)) return undefined;
   const isPaused =
     everyMs === undefined
       ? upMs >= WORKING_AFTER_UNKNOWN_GAP_MS
@@ -94,7 +108,7 @@ export const withCrashes = (
   if (hasEnded) return unit;
   const series =
     previous === undefined ? seriesAtFirstSnapshot(unit, nowMs) : continuedSeries(unit, previous);
-  const crashes = series && afterUptime(isUp(unit) ? nowMs - (unit.activeEnterMs ?? 0) : 0, series);
+  const crashes = series && afterUptime(unit, isUp(unit) ? nowMs - (unit.activeEnterMs ?? 0) : 0, series);
   return crashes === undefined ? unit : { ...unit, crashes };
 };
 

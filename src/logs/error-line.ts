@@ -35,7 +35,8 @@ const HANG_UP = /reset by peer|broken pipe|unexpected eof|during processing of r
 const VISITOR_REFUSED =
   /\*\d+ (?:(?:open\(\) )?"[^"]*" (?:failed|is not found) \(2: |limiting (?:requests|connections)|client (?:sent|intended) )/u;
 /** Docker and containerd warn whenever somebody stops or replaces a container. Its own state says more. */
-const ABOUT_ONE_CONTAINER = /\blevel=warning .{0,300}(?:container[= ]|\bid=|docker-)[0-9a-f]{64}/u;
+const ABOUT_ONE_CONTAINER =
+  /\blevel=warning .{0,300}(?:(?:container[= ]|\bid=|docker-)[0-9a-f]{64}| namespace=moby$)/u;
 /**
  * Captures the first digit of the status in an access log line: common log format, HAProxy's, a table or JSON.
  * Caddy logs 0 if it has sent no response.
@@ -68,6 +69,10 @@ export const levelOf = (text: string): number | undefined =>
   [...text.slice(0, hasFields(text) ? 2000 : 80).matchAll(LEVEL_NOTATIONS)]
     .map(([, ...names]) => LEVELS.find(([pattern]) => pattern.test(names.join('')))?.[1])
     .find(Boolean);
+
+/** Whether a program rates its own line as worse than an error. FATAL does not count: for PostgreSQL, it is routine. */
+export const isCritical = (text: string): boolean =>
+  /\b(?:CRITICAL|EMERG(?:ENCY)?|PANIC)\b/u.test(text.slice(0, 80)) && !isAboutRequest(text);
 
 /** Whether the unit's own record reports that some of its work has failed. */
 export const reportsFailure = (line: LogLine): boolean => {

@@ -168,7 +168,8 @@ export const ERROR_PATTERNS: readonly ErrorPattern[] = [
     pattern: /no such file or directory|ENOENT/iu,
     why: 'a file that it needs is missing',
     remedy: 'restore the missing file',
-    remedyForFile: (path) => `restore ${path}`,
+    remedyForFile: (path) =>
+      path.endsWith('.sock') ? `check the server that creates ${path}` : `restore ${path}`,
     topic: 'missing',
   },
   {
@@ -390,4 +391,14 @@ export const execError = (records: readonly LogRecord[]): Obstacle | undefined =
     };
   const [, why, remedy] = EXEC_ERRORS.find(([pattern]) => pattern.test(error)) ?? [];
   return remedy === undefined ? undefined : { why: `${program} ${why}`, remedy };
+};
+
+const NO_SERVER = /connection refused|ECONNREFUSED|connect\(\) to unix:\S{1,200} failed \(2: /iu;
+const LOCAL_SERVER = /(?:127\.0\.0\.1|localhost|\[::1\]):(\d{2,5})\b|\/([\w.-]{1,100}\.sock)\b/u;
+
+/** The local port, or the name of the Unix socket, at which a program has found no server. */
+export const unreachableServerIn = (text: string): string | undefined => {
+  // The request, which a client has chosen, comes before nginx's own field.
+  const ownText = text.slice(text.lastIndexOf(', upstream: ') + 1);
+  return NO_SERVER.test(text) ? LOCAL_SERVER.exec(ownText)?.slice(1).join('') : undefined;
 };

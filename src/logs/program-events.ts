@@ -74,6 +74,8 @@ const RESTART_MS = 15_000;
 /** Docker's restart policy counts a container that has run for this long as started successfully, ms. */
 const STARTED_MS = 10_000;
 const MAX_PROGRAMS = 200;
+/** The key of the entry that a manager has from its own start until that of its first program. */
+const NO_PROGRAM = '';
 
 /** The state of one program, accumulated from its events. Times are by our clock, ms. */
 type ProgramHistory = Pick<Program, 'name' | 'container' | 'unit' | 'end'> & {
@@ -126,6 +128,13 @@ export const addLine = (histories: ProgramHistories, manager: Manager, line: str
   const [kind, pattern] = EVENT_RULES[manager].find(([, one]) => one.test(text)) ?? [];
   const { name, container, end } = pattern?.exec(text)?.groups ?? {};
   if (kind === 'reset') histories.clear();
+  // Unlike the other managers, pm2 gets a unit only from somebody who has programs for it.
+  if (kind === 'reset' && manager === 'pm2')
+    return void histories.set(NO_PROGRAM, {
+      name: manager,
+      ...lifecycleAfter(undefined, { kind, end, atMs }),
+    });
+  if (kind !== undefined) histories.delete(NO_PROGRAM);
   const key = container ?? name ?? [...histories.keys()].at(-1);
   if (kind === undefined || key === undefined) return;
   const history = {
@@ -148,6 +157,7 @@ const isCrashing = ({ crashesMs }: ProgramHistory, nowMs: number): boolean => {
 
 const stateOf = (history: ProgramHistory, nowMs: number): Pick<Program, 'state' | 'sinceMs'> | undefined => {
   const { lastEvent, sinceMs, container, end, runMs = 0 } = history;
+  if (lastEvent === 'reset') return nowMs - sinceMs < RESTART_MS ? undefined : { state: 'none', sinceMs };
   if (lastEvent === 'give-up') return { state: 'failed', sinceMs };
   // Docker logs no exit code, so only a short run shows a crash.
   const mayBeByDesign = end === undefined && runMs >= STARTED_MS;

@@ -17,6 +17,8 @@ export const containerSchema = z.object({
   endsByItself: z.enum(['shell', 'server']).optional(),
   /** Its loopback address leads to itself alone, and not to its node. */
   hasOwnNetwork: z.literal(true).optional(),
+  /** A deployment replaces it, or has done so seconds ago, so its ports may be closed. */
+  isBeingReplaced: z.literal(true).optional(),
   /** The TCP and UDP ports of the node that it publishes. */
   ports: z.array(z.number()),
   /** Set while Docker calls it unhealthy: the message of its last health check, which may be empty. */

@@ -69,6 +69,10 @@ const portHolderSchema = z.object({
 });
 export type PortHolder = Shape<typeof portHolderSchema>;
 
+const idleServerSchema = z.object({ unit: z.string(), address: z.string(), isDisabled: z.boolean() });
+/** An inactive unit whose file names the `address` to which another unit cannot connect: a port, or a socket's name. */
+export type IdleServer = Shape<typeof idleServerSchema>;
+
 const unitFollowUpSchema = z.object({
   unit: z.string(),
   /** Absent for a container, and for a unit that systemd cannot load. */
@@ -84,6 +88,7 @@ const unitFollowUpSchema = z.object({
   ports: z.object({ candidates: z.array(number), holder: portHolderSchema.optional() }).optional(),
   /** After a failed `bind()`: the addresses that may be meant, and whether the node has them now. */
   addresses: z.array(z.object({ address: z.string(), exists: z.boolean() })).optional(),
+  idleServer: idleServerSchema.optional(),
   /** Why systemd rejects the unit file, or podman the quadlet from which it is made. */
   rejection: z.string().optional(),
   /** The units of an ordering cycle that includes this one. */

@@ -14,6 +14,8 @@ export type FollowUpRequest = {
   readonly ports?: readonly number[];
   /** Set after a failed `bind()`: the addresses that its error names. May be empty. */
   readonly addresses?: readonly string[];
+  /** Set if it cannot connect to a server on its own node: the port, or the name of the Unix socket. */
+  readonly server?: string;
   /** Set if the unit has a bad setting, is missing, or was left out of the boot. */
   readonly verify?: 'unit-file' | 'quadlet' | 'boot';
   /** The unit counts as healthy, so no repair is awaited. */

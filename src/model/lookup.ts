@@ -13,6 +13,7 @@ import { type Finding, type Subject, subjectName } from './finding.ts';
 import { type ClusterNode, type Inventory, instanceId, type NodeName } from './inventory.ts';
 import type { Change } from './node-changes.ts';
 import type { LogLine, SshFailure, SshState, UnitFacts } from './observation.ts';
+import { mayBeReplacementGap } from './replacement-gap.ts';
 import { serviceByName, stepByName } from './topology/graph.ts';
 import { hasUnit } from './topology/service-units.ts';
 import type { ServiceName, UnitName } from './topology.ts';
@@ -304,6 +305,11 @@ export const unconfirmedFailures = oncePerCluster(({ facts, instances, atMs }) =
       (check) =>
         (check.failuresInRow > 0 || hasJustHung(check, atMs)) &&
         check.lastOk &&
-        instances.get(check.target.instance)?.verdict === 'ok',
+        instances.get(check.target.instance)?.verdict === 'ok' &&
+        !mayBeReplacementGap(
+          check,
+          instances.get(check.target.instance)?.unit,
+          facts.units.get(check.target.node),
+        ),
     ),
 ]);

@@ -88,8 +88,9 @@ export const programSchema = z.object({
    * - `crashing`: its manager keeps restarting it.
    * - `cycling`: it runs for a while, ends for an unknown reason and is started again, which may be its design.
    * - `unhealthy`: it runs, and fails its own health check.
+   * - `none`: this entry stands for no program, but says that its manager has not started any.
    */
-  state: z.enum(['running', 'stopped', 'failed', 'crashing', 'cycling', 'unhealthy']),
+  state: z.enum(['none', 'running', 'stopped', 'failed', 'crashing', 'cycling', 'unhealthy']),
   /** How the program last ended: "exit status 3". */
   end: z.string().optional(),
   /** When the state began, by our clock, ms; absent while it runs well. */

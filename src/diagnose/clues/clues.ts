@@ -29,7 +29,7 @@ import { isFault } from '../rank.ts';
 import { isAgeUnknown } from '../reasons/cause-text.ts';
 import { withDependencies } from '../signals/dependencies.ts';
 import type { NodeError } from '../signals/log-errors.ts';
-import { logErrorsOf } from '../signals/log-errors.ts';
+import { contradictsHealth, logErrorsOf, mayBeNew } from '../signals/log-errors.ts';
 import { stoppedProgramLines } from '../signals/programs.ts';
 import { peersWarning } from '../steps/start-warnings.ts';
 import { isChangeSingledOut, lastChangeText, precedingEventsText } from './changes.ts';
@@ -92,12 +92,11 @@ const LEAD_MS = { ordinary: 30_000, error: 300_000 };
  * Whether the line is recent enough to be about the fault. `isNew` marks an error that the service does not usually
  * log, and `isOrdinary` a line that is no error. If the fault's age is unknown, only a new error counts.
  */
-const isAboutFault = (
-  { isNew, isOrdinary, sinceMs }: NodeError,
-  cause: Finding,
-  { facts }: Cluster,
-): boolean => {
-  if (isAgeUnknown(cause, facts)) return isNew;
+const isAboutFault = (error: NodeError, cause: Finding, cluster: Cluster): boolean => {
+  const { isNew, isOrdinary, sinceMs } = error;
+  if (!isNew && (mayBeNew(error) || contradictsHealth(error, cluster)))
+    return cause.services.includes(error.name);
+  if (isAgeUnknown(cause, cluster.facts)) return isNew;
   const leadMs = cause.changeInterval.fromMs - sinceMs;
   return isNew ? leadMs < LEAD_MS.error : isOrdinary === true && leadMs < LEAD_MS.ordinary;
 };
@@ -176,7 +175,8 @@ export const headlineClues = (cluster: Cluster): readonly Clue[] => {
   const isOwnErrorOfRunningUnit = (error: NodeError): boolean =>
     (!error.instance || isUp(error.instance.unit)) && !blamesPeer(error);
   const otherErrors = logErrorsOf(cluster).filter(
-    (error) => error.isNew && isTimelyAndUnquoted(error) && isOwnErrorOfRunningUnit(error),
+    (error) =>
+      contradictsHealth(error, cluster) && isTimelyAndUnquoted(error) && isOwnErrorOfRunningUnit(error),
   );
   const [text] = clues.some(({ label }) => label === 'log') ? [] : errorTexts(otherErrors, cluster);
   return text === undefined ? clues : [...clues, { label: 'log', grade: CLUE_GRADES.log, text }];

@@ -13,13 +13,16 @@ import { activeMaintenance } from '../../model/maintenance-windows.ts';
 import { formatClock } from '../../model/text/durations.ts';
 import { plural } from '../../model/text/phrases.ts';
 import { isSystemOrJob, serviceByName, serviceTitle } from '../../model/topology/graph.ts';
+import { idleServerObstacle } from '../follow-ups/servers.ts';
 import { delaysOf, withInstances } from '../signals/delays.ts';
 import {
+  contradictsHealth,
   errorSubject,
   explainingErrors,
   isFromEarlierRun,
   LOG_ERRORS,
   logErrorsOf,
+  rejectsAllRequests,
 } from '../signals/log-errors.ts';
 import { failingRequests } from '../signals/requests.ts';
 import { readLogAdvice } from '../steps/proposal.ts';
@@ -43,13 +46,16 @@ const escalatedRole = (isConfirmed: boolean, cluster: ClusterHealth): Detection[
 export const logErrors: Detector = {
   kind: LOG_ERRORS,
   title: 'New errors in a log',
-  condition: 'A service passes its checks, but keeps logging an error that it did not log before.',
+  condition:
+    'A service passes its checks, but keeps logging an error that it did not log before. If it has no health check, an error that it has logged since its log began counts, too.',
   role: 'anomaly',
   isTransient: true,
   detect: (cluster) => {
     const errors = logErrorsOf(cluster).filter(
       (error) =>
-        error.isNew && (error.instance?.verdict ?? 'ok') === 'ok' && !isFromEarlierRun(cluster, error),
+        contradictsHealth(error, cluster) &&
+        (error.instance?.verdict ?? 'ok') === 'ok' &&
+        !isFromEarlierRun(cluster, error),
     );
     const byService = Map.groupBy(errors, ({ name }) => name);
     return [...byService].map(([service, serviceErrors]): Detection => {
@@ -62,15 +68,25 @@ export const logErrors: Detector = {
       const isConfirmed = usualLinesStopped || serviceErrors.some(({ instance }) => instance?.unit?.crashes);
       const role = escalatedRole(isConfirmed, cluster);
       const confirmationText = usualLinesStopped ? ', and its usual lines have stopped' : ', and has crashed';
+      const isNew = serviceErrors.some((error) => error.isNew);
+      const rejectsAll = firstPerNode.every(({ instance }) => rejectsAllRequests(instance, cluster));
+      const verb =
+        (rejectsAll && 'rejects every request') || (isNew ? 'logs new errors' : 'keeps logging errors');
       return {
         ...(role && { role, priority: 'log-errors', impact: 'The impact on users is not known.' }),
+        ...(rejectsAll && { impact: 'All of its recent requests have got a status of 4xx.' }),
         subjects: firstPerNode.map(errorSubject),
         services: [service],
         subjectLabel: service,
-        reason: { kind: 'warning', text: 'new errors in its log', label: 'errors', isFailing: isConfirmed },
+        reason: {
+          kind: 'warning',
+          text: `${isNew ? 'new ' : ''}errors in its log`,
+          label: 'errors',
+          isFailing: isConfirmed,
+        },
         summary: ({ place }) =>
           byService.size === 1 || isConfirmed
-            ? `${title} logs new errors on ${place}${isConfirmed ? confirmationText : ''}.`
+            ? `${title} ${verb} on ${place}${isConfirmed ? confirmationText : ''}.`
             : `${title} and ${plural(byService.size - 1, 'other service')} log new errors.`,
         isUnexplained: true,
         sinceMs,
@@ -96,6 +112,7 @@ export const loggedCause: Detector = {
       const instances = membersOf(cluster, name).filter((one) =>
         errors.some(({ instance }) => instance === one),
       );
+      const [idleServer] = instances.flatMap((one) => idleServerObstacle(one, cluster) ?? []);
       return {
         subjects: instances.map(instanceSubject),
         services: [name],
@@ -103,7 +120,8 @@ export const loggedCause: Detector = {
         why: 'new error',
         log: messageOf(text),
         summary: ({ place }) => `${serviceTitle(cluster.topology, name)} fails with a new error on ${place}.`,
-        advice: readLogAdvice(instances),
+        ...(idleServer && { obstacle: idleServer.why }),
+        advice: idleServer ? ({ nodes }) => `${idleServer.remedy} on ${nodes}` : readLogAdvice(instances),
         sinceMs,
         predatesConsole: sinceMs <= cluster.facts.startedAtMs,
         changeInterval: { fromMs: sinceMs, toMs: sinceMs },

@@ -12,6 +12,7 @@ import { instancesAmong, isSystemdSilent, suspectInstances } from '../../model/l
 import { sentenceList } from '../../model/text/phrases.ts';
 import { serviceTitle } from '../../model/topology/graph.ts';
 import { isUp } from '../../model/unit-state.ts';
+import { idleServerObstacle } from '../follow-ups/servers.ts';
 import { isDrained } from '../health/backends.ts';
 import { showsDirectFault } from '../health/blocked.ts';
 import { isLostPage } from '../health/check-verdict.ts';
@@ -139,12 +140,15 @@ export const CHECK_DETECTORS: readonly Detector[] = [
       const isSelfInflicted =
         clientFailure === 'drained' ||
         loggedBackends(cluster, instance)?.some((one) => lost?.backends.includes(one.name) && isDrained(one));
+      const idleServer = idleServerObstacle(instance, cluster);
       return {
         reason,
         ...(lost && lost.sinceMs < cluster.facts.startedAtMs && { brokeAtMs: lost.sinceMs }),
         // A balancer only reports its dead servers. It is the cause if it has taken them out itself.
-        isUnexplained: !isSelfInflicted,
-        advice: ({ nodes }) => `check the servers behind ${instance.service} on ${nodes}`,
+        isUnexplained: !isSelfInflicted && idleServer === undefined,
+        ...(idleServer && { obstacle: idleServer.why }),
+        advice: ({ nodes }) =>
+          `${idleServer?.remedy ?? `check the servers behind ${instance.service}`} on ${nodes}`,
       };
     },
     inspect: readRunningLog,

@@ -25,7 +25,7 @@ import { waitObstacle } from '../follow-ups/start-type.ts';
 import { hasBootGrace } from '../health/power.ts';
 import { hostFaultText } from '../reasons/host-text.ts';
 import { reasonText } from '../reasons/text.ts';
-import { logErrorsOf } from '../signals/log-errors.ts';
+import { contradictsHealth, logErrorsOf } from '../signals/log-errors.ts';
 import { stoppedProgramLines } from '../signals/programs.ts';
 import { instanceWarning } from '../steps/start-warnings.ts';
 import type { Detection, Detector, DetectorDescription, Template } from './detector.ts';
@@ -305,7 +305,7 @@ export const NOTICE_DETECTORS: readonly Detector[] = [
     },
     (cluster) =>
       logErrorsOf(cluster)
-        .filter(({ isNew, isOrdinary }) => !isNew && !isOrdinary)
+        .filter((error) => !error.isOrdinary && !contradictsHealth(error, cluster))
         .slice(0, 1)
         .map(({ name, node, text }) => `${name}@${node}, too short a log to compare · ${messageOf(text)}`),
   ),

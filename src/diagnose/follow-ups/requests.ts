@@ -28,6 +28,7 @@ import {
 } from '../../model/unit-state.ts';
 import { nearlyFullDisks, usedUpDisks } from '../health/host-faults.ts';
 import { hasDependencyFailed } from './requirements.ts';
+import { missingServerOf } from './servers.ts';
 
 /**
  * What the error of the unit's last start names. A client may have chosen the text of a later error, and the paths and
@@ -70,7 +71,11 @@ const isStartOverdue = (
 const requestFor = (instance: InstanceState, cluster: ClusterHealth): FollowUpRequest | [] => {
   const { facts, topology } = cluster;
   const { node, service, unit } = instance;
-  if (unit === undefined || (isUp(unit) && !isFailing(unit))) return [];
+  if (unit === undefined) return [];
+  if (isUp(unit) && !isFailing(unit)) {
+    const server = missingServerOf(instance, cluster);
+    return server === undefined ? [] : { unit: unit.unit, paths: [], server };
+  }
   const verify = verificationOf(unit);
   const doesNotStart =
     isFailing(unit) ||

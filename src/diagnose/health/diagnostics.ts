@@ -80,11 +80,12 @@ export const isOpenAt = (unitDiagnostics: UnitDiagnostics | undefined, port: num
 
 /**
  * Explains a failing check by the sockets of its instance: bound to loopback, on another port, or behind a packet
- * filter.
+ * filter. With `isBehindProxy`, the socket is Docker's, which stays open whether or not the container can be reached.
  */
 const portFault = (
   unitDiagnostics: UnitDiagnostics,
   { target, last, failuresInRow }: CheckFacts,
+  isBehindProxy: boolean,
 ): DiagnosedFault | undefined => {
   // The first failure may have occurred on a kept-alive connection, which says nothing about the port.
   if (last?.ok !== false || last.fromNode !== undefined || failuresInRow < 2) return undefined;
@@ -103,7 +104,8 @@ const portFault = (
   const hasNoResponse =
     ['timeout', 'unreachable', 'new-connections-fail'].includes(kind) && spec.kind !== 'dns';
   const isDropped =
-    kind === 'remote-connections-fail' || (hasNoResponse && last.phases.connectMs === undefined);
+    kind === 'remote-connections-fail' ||
+    (hasNoResponse && !isBehindProxy && last.phases.connectMs === undefined);
   return isDropped && isOpenAt(unitDiagnostics, port) ? { kind: 'port-filtered', port } : undefined;
 };
 
@@ -181,7 +183,9 @@ export const diagnosedFaultOf = (
     ?.slowPaths?.flatMap(({ port, ms }) => (ms > 0 ? port : []));
   const [portProblem] = failingChecks(instance, cluster)
     .filter(({ target }) => !slowPorts?.includes(target.port))
-    .flatMap((check) => portFault(unitDiagnostics, check) ?? []);
+    .flatMap(
+      (check) => portFault(unitDiagnostics, check, instance.unit?.container?.hasOwnNetwork === true) ?? [],
+    );
   return (
     portProblem ?? (mayHaveUnreachablePartner(instance) ? nameResolutionFault(instance, cluster) : undefined)
   );

@@ -15,6 +15,7 @@ import type { CheckFacts, InstanceState } from '../../model/cluster.ts';
 import { unitNotes, unreadableNote } from '../../model/load-faults.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import { note, type Reason } from '../../model/reason.ts';
+import { mayBeReplacementGap } from '../../model/replacement-gap.ts';
 import { displayedAgeMs, formatLatency } from '../../model/text/durations.ts';
 import { fastestCheckIntervalMs } from '../../model/topology/check-schedule.ts';
 import { isSystemOrJob } from '../../model/topology/graph.ts';
@@ -85,6 +86,22 @@ const withoutStalePass = (input: InstanceInput, check: EvaluatedCheck): Evaluate
   // A snapshot much older than a single failure does not confirm it.
   const isSilent = last?.ok === false && snapshotIfFresh(input.snapshot, last.atMs) !== undefined;
   return isPassOutdated || isSilent ? asSilenced(check) : check;
+};
+
+/** Counts a check as passing while a deployment replaces its container. Requests that fail meanwhile are reported. */
+const withoutReplacementGap = (input: InstanceInput, check: EvaluatedCheck): EvaluatedCheck => {
+  const { snapshot, service, checks } = input;
+  const facts = checks.get(check.state.id);
+  const unit = unitIn(snapshot, service.unit);
+  if (check.status !== 'silent' || !facts || !isUp(unit) || !mayBeReplacementGap(facts, unit, snapshot))
+    return check;
+  const reason =
+    unit?.container?.isBeingReplaced && note('its container is being replaced', { label: 'replacing' });
+  return {
+    ...check,
+    status: 'passing',
+    state: { id: check.state.id, name: check.state.name, verdict: 'ok', reason },
+  };
 };
 
 /** An instance's state with the extra fields that later stages of the evaluation need. */
@@ -346,7 +363,8 @@ const evaluateSingleUnit = (input: InstanceInput): EvaluatedInstance => {
   const facts = checkIds.flatMap((check) => input.checks.get(check) ?? []);
   const probeResults = checkIds.map((check) => {
     const name = check.slice(`${id}#`.length);
-    return withoutStalePass(input, evaluateCheck(check, name, input.checks.get(check), options, nowMs));
+    const result = evaluateCheck(check, name, input.checks.get(check), options, nowMs);
+    return withoutReplacementGap(input, withoutStalePass(input, result));
   });
   const unit = unitIn(snapshotIfFresh(input.snapshot, nowMs), service.unit);
   const results = withLostBackends(input, unit, probeResults);

@@ -24,6 +24,14 @@ export const programLabel = ({ name, container }: Program): string =>
 
 /** Describes the first failing one of the programs or containers that a unit supervises; undefined if none fails. */
 export const programsFault = (programs: readonly Program[]): InternalFault | undefined => {
+  const idleManager = programs.find(({ state }) => state === 'none');
+  if (idleManager !== undefined)
+    return {
+      kind: 'no-program',
+      message: `${idleManager.name} has run no program since its start`,
+      remedy: 'start the programs with pm2, and run pm2 save, so that they return after a reboot',
+      sinceMs: idleManager.sinceMs,
+    };
   const [first, ...otherFailing] = programs
     .filter(({ state }) => state in PROBLEM_TEXTS)
     .toSorted((a, b) => a.name.localeCompare(b.name));

@@ -72,7 +72,7 @@ const processText = ({ execMainCode, ...end }: UnitEnd): string => {
 const PROTOCOL_TEXTS: Readonly<Record<string, string>> = {
   // Since systemd 258, the start also fails if the process ignores the reload signal.
   'notify-reload': 'never reported ready, or ignores the reload signal',
-  forking: 'never named its main process',
+  forking: 'its start left no main process',
 };
 
 /**

@@ -86,7 +86,7 @@ const stoppedText = ({ how, end, by, manager }: ReasonOf<'stopped'>): string => 
     case 'not-since-boot':
       return 'not started since boot';
     case 'dropped':
-      return 'never started in this boot: dropped by systemd?';
+      return 'enabled, but left out of this boot';
     case 'untriggered':
       return `${by} is stopped`;
     case 'removed':

@@ -11,6 +11,7 @@ import {
   ACCESS_STATUS,
   blamesPeer,
   isAboutRequest,
+  isCritical,
   severityOf,
   statesReason,
 } from '../../logs/error-line.ts';
@@ -19,6 +20,7 @@ import { messageOf } from '../../logs/message.ts';
 import { newLinesOn, newRecordsAt } from '../../logs/new-lines.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
+import { DOCKER_UNITS } from '../../model/containers.ts';
 import type { Finding, Subject } from '../../model/finding.ts';
 import { instanceSubject, nodeSubject } from '../../model/finding.ts';
 import type { RepeatingError } from '../../model/log.ts';
@@ -31,7 +33,7 @@ import {
   unhealthySince,
 } from '../../model/lookup.ts';
 import { maintenanceFor } from '../../model/maintenance-windows.ts';
-import { otherAccountUnits, serviceByName } from '../../model/topology/graph.ts';
+import { isSystemOrJob, otherAccountUnits, serviceByName } from '../../model/topology/graph.ts';
 import { systemdName } from '../../model/topology/service-units.ts';
 import { serviceAt } from '../../model/topology/shared-unit-names.ts';
 import type { Service } from '../../model/topology-schema.ts';
@@ -69,11 +71,12 @@ const mayBeCausedByOurCheck = ({ perMinute, text }: RepeatingError, { checks }: 
   checks.some(({ kind }) => kind === 'tcp');
 
 /** How little a line says about the cause of a fault. */
-const VAGUENESS = { internalError: 0, peerOrClientError: 1, accessLogLine: 2, noError: 3 };
+const VAGUENESS = { critical: 0, internalError: 1, peerOrClientError: 2, accessLogLine: 3, noError: 4 };
 
 const vaguenessOf = ({ text, isOrdinary }: RepeatingError): number => {
   if (isOrdinary) return VAGUENESS.noError;
   if (ACCESS_STATUS.test(text)) return VAGUENESS.accessLogLine;
+  if (isCritical(text)) return VAGUENESS.critical;
   return blamesPeer({ text }) || isAboutRequest(text) ? VAGUENESS.peerOrClientError : VAGUENESS.internalError;
 };
 
@@ -120,6 +123,39 @@ export const logErrorsOf = oncePerCluster((cluster): readonly NodeError[] => {
       one.node.localeCompare(other.node),
   );
 });
+
+/** An error that begins this soon after the start of its unit may have been there all along, ms. */
+const FROM_START_MS = 30_000;
+
+/** Whether the instance's visitors get nothing but a status of 4xx, which counts as no failure of single requests. */
+export const rejectsAllRequests = (instance: InstanceState | undefined, cluster: ClusterHealth): boolean =>
+  instanceTraffic(cluster).some(
+    ({ paths = [], workingPaths, ...traffic }) =>
+      traffic.instance === instance &&
+      workingPaths.length === 0 &&
+      paths.length > 0 &&
+      paths.every(({ rejectedShare }) => rejectedShare === 1),
+  );
+
+/**
+ * Whether a repeating error speaks against calling its service healthy. A new one does. One of unknown age does only if
+ * the program has logged it from its start on, calls it an error itself, and nothing but an open port or systemd shows
+ * that the service works.
+ */
+export const contradictsHealth = (error: NodeError, cluster: ClusterHealth): boolean => {
+  const { isNew, isOrdinary, instance, name, text } = error;
+  if (isNew || isOrdinary || instance === undefined) return isNew;
+  const service = serviceByName(cluster.topology, name);
+  const hasHealthCheck = service?.checks.some(({ kind }) => kind !== 'tcp');
+  if (isSystemOrJob(service) || hasHealthCheck || severityOf(error) > ERROR) return false;
+  // A manager's errors are about the programs that it runs, whose state says more.
+  const isManager =
+    DOCKER_UNITS.includes(error.unit) ||
+    cluster.facts.programs.get(error.node)?.some(({ unit }) => unit === error.unit);
+  if (isManager || error.sinceMs - runStartMs(instance, cluster) > FROM_START_MS) return false;
+  const hasTraffic = instanceTraffic(cluster).some((traffic) => traffic.instance === instance);
+  return hasTraffic ? rejectsAllRequests(instance, cluster) : !isAboutRequest(text);
+};
 
 /** The unit has just restarted and has not logged the error since, so the restart may have fixed it. */
 export const isFromEarlierRun = (
@@ -256,9 +292,14 @@ const errorsAtOnset = oncePerCluster((cluster): readonly NodeError[] => {
     .filter((error) => explainsFailure(error) && !maintenanceFor(cluster, errorSubject(error), LOG_ERRORS));
 });
 
+/** An error of unknown age counts if its service has not passed its checks since the console has seen it. */
+export const mayBeNew = ({ isNew, isOrdinary, instance }: NodeError): boolean =>
+  isNew || (!isOrdinary && instance?.verdict !== 'ok' && instance?.healthyRunStartMs === undefined);
+
 const errorsWithReason = oncePerCluster((cluster) => [
   ...logErrorsOf(cluster).filter(
-    (error) => error.isNew && error.instance && explainsFailure(error) && !isFromEarlierRun(cluster, error),
+    (error) =>
+      mayBeNew(error) && error.instance && explainsFailure(error) && !isFromEarlierRun(cluster, error),
   ),
   ...errorsAtOnset(cluster),
 ]);

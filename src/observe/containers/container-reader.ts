@@ -10,7 +10,7 @@ import { createUsageMeter } from '../systemd/usage.ts';
 import { containerFacts, containerWithoutDocker, removedContainer } from './container-facts.ts';
 import { type Container, type DockerReading, inspectContainers, replacedUnitOf } from './inspect.ts';
 import { createUnservedReader } from './listeners.ts';
-import { createRedeploymentFilter } from './redeployment.ts';
+import { asBeingReplaced, createRedeploymentFilter } from './redeployment.ts';
 
 /** A busy Docker may miss a reading. Its last answer is used for this long, ms. */
 const KEEP_MS = 20_000;
@@ -19,6 +19,12 @@ const BOOT_TOLERANCE_MS = 2000;
 
 /** Docker's work grows with the number of containers, so on a healthy node the interval does, too, ms. */
 const CALM_INTERVAL_MS = { perContainer: 200, max: 10_000 };
+
+/** A successor that has waited for longer is not about to replace its container, ms. */
+const SUCCESSOR_MS = 30_000;
+
+/** `failing` are a node's unhealthy units. `hasFailedCheck`: a check fails, although its container counts as healthy. */
+type NodeHealth = { readonly failing: readonly UnitName[]; readonly hasFailedCheck: boolean };
 
 type Reading = Extract<DockerReading, { readonly kind: 'read' }>;
 
@@ -43,15 +49,15 @@ export const createContainerReader = (units: readonly UnitName[], clock: Pick<Cl
   let bootMs = 0;
   let last: { readonly atMs: number; readonly facts: readonly UnitFacts[] } | undefined;
 
-  /** Reads the watched containers. If one has just gone down, all are read, because it may have a successor. */
-  const inspect = async (shell: NodeShell): Promise<DockerReading> => {
+  /** Reads the watched containers. If one has just gone down, or may have, all are read to find its successor. */
+  const inspect = async (shell: NodeShell, isSuspicious: boolean): Promise<DockerReading> => {
     const downIn = (reading: Reading, statuses: readonly string[]): string => {
       const byUnit = containersByUnit(reading);
       return units.filter((unit) => !statuses.includes(byUnit.get(unit)?.status ?? '')).join();
     };
     const upStatuses = ['running', 'paused', 'restarting', 'created'];
     const named = await inspectContainers(shell, units);
-    if (named.kind !== 'read' || downIn(named, upStatuses) === lastDown) return named;
+    if (named.kind !== 'read' || (!isSuspicious && downIn(named, upStatuses) === lastDown)) return named;
     const all = await inspectContainers(shell);
     if (all.kind !== 'read') return all;
     // An old container may be missing from the list of all.
@@ -68,17 +74,27 @@ export const createContainerReader = (units: readonly UnitName[], clock: Pick<Cl
     const byUnit = containersByUnit(reading);
     const containers = units.flatMap((unit) => byUnit.get(unit) ?? []);
     const unservedPortOf = await readUnserved(shell, containers, reading.nowMs);
+    const replacedUnits = new Set(
+      reading.containers
+        .filter(({ createdMs = 0 }) => reading.nowMs - createdMs < SUCCESSOR_MS)
+        .map(replacedUnitOf),
+    );
     return units.map((unit) => {
       const container = byUnit.get(unit);
       if (container === undefined) return removedContainer(unit);
       const facts = containerFacts(container, bootMs, reading.nowMs);
+      // Docker calls a container running until it has cleaned up after it, which may take seconds.
+      if (isUp(facts) && replacedUnits.has(unit)) return asBeingReplaced(facts);
       const unserved = isUp(facts) ? unservedPortOf(container) : undefined;
       return unserved && facts.container ? { ...facts, container: { ...facts.container, unserved } } : facts;
     });
   };
 
-  const readFacts = async (shell: NodeShell, failing: readonly UnitName[]): Promise<readonly UnitFacts[]> => {
-    const reading = await inspect(shell);
+  const readFacts = async (
+    shell: NodeShell,
+    { failing, hasFailedCheck }: NodeHealth,
+  ): Promise<readonly UnitFacts[]> => {
+    const reading = await inspect(shell, hasFailedCheck);
     const atMs = clock.monotonic();
     if (reading.kind === 'read')
       last = {
@@ -94,20 +110,17 @@ export const createContainerReader = (units: readonly UnitName[], clock: Pick<Cl
   const calmIntervalMs = Math.min(units.length * CALM_INTERVAL_MS.perContainer, CALM_INTERVAL_MS.max);
   let containers: Pick<NodeUnits, 'units' | 'usage'> = { units: [] };
 
-  /**
-   * Resolves with the snapshot that includes the containers. `failing` are the node's unhealthy units. With `mayReuse`,
-   * a recent reading will do while there are none. Never rejects.
-   */
+  /** Resolves with the snapshot that includes the containers. With `mayReuse`, a recent reading will do. Never rejects. */
   return async (
     shell: NodeShell,
     snapshot: NodeUnits,
-    { failing, mayReuse }: { readonly failing: readonly UnitName[]; readonly mayReuse: boolean },
+    health: NodeHealth,
+    mayReuse: boolean,
   ): Promise<NodeUnits> => {
-    if (units.length === 0) return snapshot;
     const { atMs, monotonicMs } = snapshot;
     const isRecent = last !== undefined && clock.monotonic() - last.atMs < calmIntervalMs;
-    if (!mayReuse || failing.length > 0 || !isRecent)
-      containers = withUsage({ atMs, monotonicMs, units: await readFacts(shell, failing) });
+    if (!mayReuse || health.failing.length > 0 || health.hasFailedCheck || !isRecent)
+      containers = withUsage({ atMs, monotonicMs, units: await readFacts(shell, health) });
     const usage = [...(snapshot.usage ?? []), ...(containers.usage ?? [])];
     return {
       ...snapshot,

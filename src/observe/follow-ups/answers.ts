@@ -1,15 +1,17 @@
 /** Parses the answers of the script in script.ts. Invalid lines give fewer facts, never wrong ones. Pure. */
 
 import { DOCKER_UNITS } from '../../model/containers.ts';
-import type { DiskFollowUp, PathFacts, PortHolder } from '../../model/follow-up-schema.ts';
+import type { DiskFollowUp, IdleServer, PathFacts, PortHolder } from '../../model/follow-up-schema.ts';
 import type { NodeUnits } from '../../model/observation.ts';
 import { isLoopback } from '../../model/partners.ts';
 import { sanitiseLine, sanitiseMessage } from '../../model/text/sanitise.ts';
 import { systemdName } from '../../model/topology/service-units.ts';
+import { isUnitName } from '../../model/topology/unit-name.ts';
 import type { UnitName } from '../../model/topology.ts';
-import { isOutOfService } from '../../model/unit-state.ts';
+import { isDisabled, isInactive, isOutOfService } from '../../model/unit-state.ts';
 import type { Lines } from '../collect/parts.ts';
 import { socketsIn } from '../sockets/sockets.ts';
+import { blocksIn, pairsIn } from '../systemd/properties.ts';
 import type { Answers } from './script.ts';
 
 const TEXT_CHARS = 200;
@@ -128,6 +130,18 @@ export const addressFactsIn = (answers: Answers, addresses: readonly string[]) =
   return own.length === 0
     ? undefined
     : addresses.map((address) => ({ address, exists: own.includes(address) || address.startsWith('127.') }));
+};
+
+/** The one unit that names the address, if it is inactive. Where several do, some are clients or alternatives. */
+export const idleServerIn = (answers: Answers, address: string): IdleServer | undefined => {
+  const [only, ...others] = blocksIn(answers('server', address) ?? []).map(
+    (block) => new Map(pairsIn(block)),
+  );
+  const unit = only?.get('Id') ?? '';
+  const state = { active: only?.get('ActiveState') ?? '', unitFile: only?.get('UnitFileState') };
+  return others.length === 0 && isUnitName(unit) && isInactive(state)
+    ? { unit, address, isDisabled: isDisabled(state) }
+    : undefined;
 };
 
 /** The complaint of `systemd-analyze verify` that keeps the unit from loading, if possible with its file and line. */

@@ -13,6 +13,7 @@ import {
   addressFactsIn,
   cycleIn,
   diskIn,
+  idleServerIn,
   pathFactsIn,
   portHolderIn,
   quadletErrorIn,
@@ -54,13 +55,14 @@ const verification = ({ unit, verify }: Subject): Question | undefined => {
 };
 
 const questionsFor = (subject: Subject): readonly Question[] => {
-  const { start, ports, addresses, paths } = subject;
+  const { start, ports, addresses, paths, server } = subject;
   const about = (kind: Question[0], subjects: readonly (string | undefined)[]): readonly Question[] =>
     subjects.flatMap((one) => (one === undefined ? [] : [[kind, one] as const]));
   return [
     ...about('sockets', [ports && 'all']),
     ...about('processes', [ports && 'all']),
     ...about('addresses', [addresses && 'all']),
+    ...about('server', [server]),
     ...about('user', [start?.user]),
     ...about('group', start?.groups ?? []),
     ...about('path', pathsOf(subject)),
@@ -90,7 +92,7 @@ const startFactsIn = (answers: Answers, start: UnitStart): Partial<UnitFollowUp>
 };
 
 const followUpIn = (answers: Answers, subject: Subject, snapshot: NodeUnits, nowMs: number): UnitFollowUp => {
-  const { unit, start, ports, addresses } = subject;
+  const { unit, start, ports, addresses, server } = subject;
   const command = start?.command ?? '';
   const startAgoMs = elapsedOnNode(snapshot, unitIn(snapshot, unit)?.inactiveExitMs, nowMs) ?? 0;
   return {
@@ -101,6 +103,7 @@ const followUpIn = (answers: Answers, subject: Subject, snapshot: NodeUnits, now
     ports: ports && portHolderIn(answers, ports.length > 0 ? ports : portsInCommand(command), snapshot),
     addresses:
       addresses && addressFactsIn(answers, addresses.length > 0 ? addresses : addressesInCommand(command)),
+    ...(server && { idleServer: idleServerIn(answers, server) }),
     ...verificationIn(answers, subject),
   };
 };

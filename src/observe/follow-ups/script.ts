@@ -51,6 +51,8 @@ export const FOLLOW_UP_SCRIPT = asOneLine(`
       processes) ps -e -o pid,uid,unit:200,comm ;;
       addresses) ip -o addr show ;;
       verify) case $2 in */* | *:*) ;; *) cd / && timeout 6 systemd-analyze verify --man=no -- "$2" 2>&1 | head -n 200 ;; esac ;;
+      server) case $2 in [0-9]* | *.sock) cd /etc/systemd/system && grep -lswF -- "$2" *.service | head -n 5 |
+        xargs -r -d "\\n" systemctl show -p Id,ActiveState,UnitFileState -- ;; esac ;;
       quadlet) [ -f "${QUADLET_FOLDER}/$2" ] &&
         timeout 4 ${QUADLET_GENERATOR} -dryrun -no-kmsg-log 2>&1 >/dev/null | grep -F -- "$2" | head -n 20 ;;
       disk) case $2 in /*) { timeout 6 find "$2" -xdev -type f -printf "%k %p\\n" 2>/dev/null; printf "\\n%s\\n" $?; } |
@@ -68,6 +70,7 @@ type Kind =
   | 'sockets'
   | 'processes'
   | 'addresses'
+  | 'server'
   | 'verify'
   | 'quadlet'
   | 'disk';

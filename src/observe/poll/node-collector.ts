@@ -125,11 +125,23 @@ export const createNodeCollector = (
     changedFiles() === changedFilesAtSnapshot;
   const withDetails = (snapshot: NodeUnits) => details.addTo(snapshot, unhealthyUnits(cluster(), node.name));
 
-  const withContainers = async (snapshot: NodeUnits, signal: AbortSignal | undefined, mayReuse = false) =>
-    readContainers(shellOn(connection, { signal, isShared: true }), snapshot, {
-      failing: unhealthyUnits(cluster(), node.name),
-      mayReuse,
+  /** Only Docker can tell whether such a failure is the gap of a redeployment. */
+  const hasFailedContainerCheck = (): boolean => {
+    const { facts, instances } = cluster() ?? {};
+    return [...(facts?.checks.values() ?? [])].some(({ target, failuresInRow }) => {
+      const instance =
+        failuresInRow > 0 && target.node === node.name ? instances?.get(target.instance) : undefined;
+      return instance?.verdict === 'ok' && instance.unit?.container !== undefined;
     });
+  };
+  const withContainers = async (snapshot: NodeUnits, signal: AbortSignal | undefined, mayReuse = false) => {
+    if (systemdUnits.length === units.length) return snapshot;
+    const health = {
+      failing: unhealthyUnits(cluster(), node.name),
+      hasFailedCheck: hasFailedContainerCheck(),
+    };
+    return readContainers(shellOn(connection, { signal, isShared: true }), snapshot, health, mayReuse);
+  };
 
   const takeNewSnapshot = async (options: ShellOptions): Promise<SnapshotResult> => {
     const previousUnits = lastSnapshot?.units ?? [];

@@ -5,12 +5,14 @@
 
 import { expect, test } from 'vitest';
 import { headlineClues } from '../../../src/diagnose/clues/clues.ts';
+import { unreachableServerIn } from '../../../src/logs/known-errors.ts';
 import type { RepeatingError } from '../../../src/model/log.ts';
 import { topologyFromYaml } from './shop.ts';
 import {
   afterPolls,
   evaluateWorld,
   makeUnit,
+  NODE_CLOCK_MS,
   refuseConnections,
   START_MS,
   withObservations,
@@ -46,7 +48,7 @@ const evaluateWithErrors = (errors: readonly RepeatingError[], failures = [FAILU
   const world = withSnapshot(
     afterPolls(worldWithNodes(1, SERVICES, site), 8),
     'node01',
-    SERVICES.map((name) => makeUnit(name)),
+    SERVICES.map((name) => makeUnit(name, { inactiveExitMs: 1 })),
   );
   const traffic = { unit: 'web.service', atMs: START_MS, perSecond: 5, failedShare: 0.1, workingPaths: [] };
   return evaluateWorld(
@@ -131,3 +133,27 @@ test.each([
     expect(cluster.instances.get('worker@node01')?.degradedBy).toBe(expected);
   },
 );
+
+test('an error of unknown age keeps a service without a health check from being called healthy', () => {
+  const undated = (text: string, priority = 6) =>
+    repeatingError('worker', text, { isNew: false, priority, sinceMs: START_MS - NODE_CLOCK_MS });
+  const cluster = evaluateWithErrors([undated('SystemExit: 1', 3), undated('[CRITICAL] WORKER TIMEOUT')], []);
+  expect(cluster.headline.sentence).toBe('worker keeps logging errors on node01.');
+  expect(headlineClues(cluster)[0]?.text).toContain('WORKER TIMEOUT');
+  const later = { ...undated('[CRITICAL] WORKER TIMEOUT'), sinceMs: START_MS };
+  expect(evaluateWithErrors([later], []).headline.sentence).toContain('healthy');
+  for (const text of ['[WARNING] retry failed', '[ERROR] Login failed for user root'])
+    expect(evaluateWithErrors([undated(text)], []).headline.sentence).toContain('healthy');
+});
+
+test.each([
+  [
+    'connect() failed (111: Connection refused), request: "GET /localhost:22", upstream: "http://127.0.0.1:8103/"',
+    '8103',
+  ],
+  ['connect() to unix:/run/app/web.sock failed (2: No such file or directory)', 'web.sock'],
+  ['Error: connect ECONNREFUSED 10.0.0.5:6379', undefined],
+  ['upstream timed out, upstream: "http://127.0.0.1:8103/"', undefined],
+])('the local server that a program cannot reach is read from its error: %s', (text, server) => {
+  expect(unreachableServerIn(text)).toBe(server);
+});

@@ -107,13 +107,19 @@ describe('the crashes of a unit', () => {
     },
   );
 
-  test('the recorded crashes of a unit are cleared by a stop, a reboot or about 30 s without a crash', () => {
+  test('a loop of starts that fail at once is over after 8 s of running, however long RestartSec= is', () => {
+    const running = { ...SECOND_CRASH[1]?.[1], restartMs: 4000 };
+    expect(crashesAfter(...FIRST_CRASH, ...SECOND_CRASH, [61_000, running])).toMatchObject({ count: 2 });
+    expect(crashesAfter(...FIRST_CRASH, ...SECOND_CRASH, [62_000, running])).toBeUndefined();
+  });
+
+  test('the recorded crashes of a unit are cleared by a stop, a reboot or a run of five times the usual length', () => {
     const [, running] = SECOND_CRASH[1] as TimedState;
     expect(
       crashesAfter(...FIRST_CRASH, ...SECOND_CRASH, [60_000, { active: 'inactive', sub: 'dead' }]),
     ).toBeUndefined();
-    expect(crashesAfter(...FIRST_CRASH, ...SECOND_CRASH, [83_000, running])).toMatchObject({ count: 2 });
-    expect(crashesAfter(...FIRST_CRASH, ...SECOND_CRASH, [84_000, running])).toBeUndefined();
+    expect(crashesAfter(...FIRST_CRASH, ...SECOND_CRASH, [74_000, running])).toMatchObject({ count: 2 });
+    expect(crashesAfter(...FIRST_CRASH, ...SECOND_CRASH, [75_000, running])).toBeUndefined();
     const booted = snapshotOf([90_000, { ...running, restarts: 0 }], 'b');
     expect(
       crashesIn(

@@ -7,12 +7,13 @@ import { verbCommands, verbs } from '../../../src/model/actions/verbs.ts';
 import { containerFacts } from '../../../src/observe/containers/container-facts.ts';
 import { INSPECT_SCRIPT, parseInspection } from '../../../src/observe/containers/inspect.ts';
 import { parseListeners, unservedPort } from '../../../src/observe/containers/listeners.ts';
-import { createRedeploymentFilter } from '../../../src/observe/containers/redeployment.ts';
+import { asBeingReplaced, createRedeploymentFilter } from '../../../src/observe/containers/redeployment.ts';
 import { topologyFromYaml } from '../diagnose/shop.ts';
 import {
   afterPolls,
   evaluateWorld,
   NODE_CLOCK_MS,
+  refuseConnections,
   START_MS,
   withObservations,
   withSnapshot,
@@ -195,6 +196,35 @@ describe('a redeployment', () => {
     expect(stateAfter(30_000, {}, SUCCESSOR, SUCCESSOR)).toBe('activating');
   });
 
+  it('marks a successor as being replaced for 25 s', () => {
+    const filter = createRedeploymentFilter();
+    const isMarkedAt = (atMs: number, overrides: object) =>
+      filter(containerFacts(containerWith(overrides), 0, START_MS), atMs).container?.isBeingReplaced === true;
+    const running = { id: SUCCESSOR.id };
+    expect([isMarkedAt(0, {}), isMarkedAt(5000, CREATED), isMarkedAt(24_000, running)]).toEqual([
+      false,
+      true,
+      true,
+    ]);
+    expect(isMarkedAt(25_000, running)).toBe(false);
+  });
+
+  it.each([
+    [true, 'ok'],
+    [false, 'down'],
+  ])('excuses a closed port only of a container that is being replaced (%s)', (isReplaced, verdict) => {
+    const topology = topologyFromYaml(
+      'name: host\nservices: [{ name: web, unit: docker/web, checks: [{ id: port, kind: tcp, port: 80 }] }]',
+    );
+    const facts = containerFacts(containerWith({}), START_MS - NODE_CLOCK_MS, START_MS);
+    const healthy = withSnapshot(afterPolls(worldWithTopology(topology, { nodes: 1 }), 6), 'node01', [facts]);
+    const refused = afterPolls(healthy, 3, refuseConnections('web@node01'));
+    // Docker has not been asked since.
+    expect(evaluateWorld(refused).findings.filter(({ role }) => role !== 'notice')).toEqual([]);
+    const asked = withSnapshot(refused, 'node01', [isReplaced ? asBeingReplaced(facts) : facts]);
+    expect(evaluateWorld(asked).headline.verdict).toBe(verdict);
+  });
+
   it('is shown as a start once the checks of the container fail', () => {
     const filter = createRedeploymentFilter();
     filter(containerFacts(containerWith({}), 0, START_MS), 0);
@@ -215,6 +245,10 @@ it("does not count Docker's warning about a stopped container as its failure", (
       text: `level=${level} msg="ShouldRestart failed" container=${'a'.repeat(64)} error="restart canceled"`,
     });
   expect(['warning', 'error'].map(reportsFailureAt)).toEqual([false, true]);
+  const text = 'level=warning msg="cleanup warnings: failed to remove runc container" namespace=moby';
+  expect(reportsFailure({ unit: 'containerd.service', atMs: 0, priority: 6, from: 'unit', text })).toBe(
+    false,
+  );
 });
 
 it('ignores the bindings of a container in the network of its node', () => {

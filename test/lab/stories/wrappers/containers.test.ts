@@ -114,13 +114,13 @@ it('does not start a stopped Docker through its socket', async () => {
   expect(await unitProperty(NODE, 'docker', 'ActiveState')).toBe('inactive');
 });
 
-// A published port is closed for several seconds during such a deployment, and its check reports that.
-it('stays healthy while 30 containers without published ports are replaced', async () => {
+it('stays healthy while 30 containers are replaced', async () => {
   const healthcheck = { test: 'busybox wget -qO /dev/null 127.0.0.1:8000/passwd', interval: '10s' };
   const services = Array.from({ length: 30 }, (_, index) => [
     `s${index}`,
     {
       ...SERVER,
+      ...(index % 3 === 0 && { ports: [`${9000 + index}:8000`] }),
       ...(index % 5 === 0 && { healthcheck }),
     },
   ]);

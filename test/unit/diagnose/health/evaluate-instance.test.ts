@@ -605,12 +605,12 @@ describe('an instance that refuses connections', () => {
     });
   });
 
-  test('an enabled unit that never started in this boot is reported as possibly dropped by systemd', () => {
+  test('an enabled unit that never started in this boot is reported as left out of the boot', () => {
     const never = { active: 'inactive', sub: 'dead', unitFile: 'enabled' };
     expect(stateWithUnit(never)).toMatchObject({
       verdict: 'down',
       label: 'not run',
-      reason: reasonWithText('never started in this boot: dropped by systemd?'),
+      reason: reasonWithText('enabled, but left out of this boot'),
     });
     expect(stateWithUnit({ ...never, unitFile: 'static' }).reason).toEqual(
       reasonWithText('not started since boot'),

@@ -127,6 +127,14 @@ test('pm2: a program that pm2 no longer restarts is reported as failed', async (
   expect(blindSpots).toEqual([]);
 });
 
+test('pm2: a daemon that has started no program within 15 s is reported, until it starts one', () => {
+  const started = [0, '2027-01-02T21:30:00: PM2 log: --- New PM2 Daemon started ----------'] as const;
+  const program = [60_000, '2027-01-02T21:31:00: PM2 log: App [api:0] starting in -fork mode-'] as const;
+  expect(statesOf('pm2', [started], 14_000)).toEqual({});
+  expect(statesOf('pm2', [started], 15_000)).toEqual({ pm2: 'none' });
+  expect(statesOf('pm2', [started, program], 15_000)).toEqual({ api: 'running' });
+});
+
 test('pm2: a log that cannot be read is a blind spot', async () => {
   const { blindSpots } = await collect(makeUnit('pm2-app'), pm2Output(''));
   expect(blindSpots[0]?.remedy).toContain('/home/app/.pm2/pm2.log');
