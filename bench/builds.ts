@@ -32,6 +32,23 @@ export const inTurn = async <T, R>(
 };
 
 /**
+ * Measures each build in turn, and resolves with the figures of each. A baseline that fails is reported and has none,
+ * so that this checkout keeps its own.
+ */
+export const measureBuilds = (
+  builds: readonly Command[],
+  measure: (build: Command) => Promise<readonly number[]>,
+): Promise<readonly (readonly number[])[]> =>
+  inTurn(builds, (build) =>
+    measure(build).catch((error: Error) => {
+      if (build === builds[0]) throw error;
+      console.error(`bench: the baseline has failed: ${error.message}`);
+      process.exitCode = 1;
+      return [];
+    }),
+  );
+
+/**
  * The command that starts a built checkout, without flags for Node, as an operator would. Throws if it is not built.
  */
 export const commandOf = (folder: string): Command => {

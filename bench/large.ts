@@ -1,8 +1,8 @@
 /** Measures a console that is opened on 200 nodes of the demo, one of which is already lost. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
-  inTurn,
   LOST_NODE,
+  measureBuilds,
   minimalProgram,
   type Program,
   type Setting,
@@ -61,7 +61,7 @@ export const measureLarge = async (setting: Setting): Promise<readonly Figure[]>
     withDemo(setting.rounds(200), 'node-loss', (configFile) => measureProgram(program(configFile), setting));
   return compareWithMinimal(
     await measure((configFile) => ({ ...minimalProgram(configFile), ready: LOST_NODE })),
-    await inTurn(setting.builds, (build) =>
+    await measureBuilds(setting.builds, (build) =>
       measure((configFile) => ({ command: [...build, '--config', configFile], ready: LOST_NODE })),
     ),
   );

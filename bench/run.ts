@@ -1,6 +1,7 @@
 /**
  * `npm run bench`: measures this checkout, and with `--against` another build, and prints a table.
  */
+
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
 import { repository } from '../test/e2e/driver.ts';
@@ -19,6 +20,7 @@ import { measureKeys } from './keys.ts';
 import { measureLarge } from './large.ts';
 import { measureIdle, measureIncident } from './open-console.ts';
 import { measureNode, measureStatus } from './shop.ts';
+import { measureSite } from './site.ts';
 import { type Figure, tableLine } from './statistics.ts';
 import { measureTests } from './tests.ts';
 
@@ -26,6 +28,17 @@ type Measure = readonly [what: string, unit: string];
 
 /** Each part returns one figure for each of its measures. */
 const PARTS: Record<string, readonly [(setting: Setting) => Promise<readonly Figure[]>, ...Measure[]]> = {
+  site: [
+    measureSite,
+    ['real hosts: until "healthy", with an empty state folder', ' s'],
+    ['real hosts: CPU until then', ' s'],
+    ['real hosts: CPU while healthy, after the first minute', ' %'],
+    ['real hosts: CPU with the database stopped', ' %'],
+    ['real hosts: memory', ' MB'],
+    ['real hosts: until a stopped database is named, beside 16 busy loops', ' s'],
+    ['real hosts: `status` on known hosts', ' s'],
+    ['real hosts: rolling restart of PHP on two nodes', ' s'],
+  ],
   idle: [measureIdle, ['3 healthy nodes: CPU', ' %'], ['3 healthy nodes: memory', ' MB']],
   keys: [
     measureKeys,
@@ -73,12 +86,13 @@ const readArguments = () => {
 };
 
 const lineOf = ([what, unit]: Measure, { values, references = {}, note }: Figure): string => {
-  const format = (value: number): string => `${value.toFixed(value < 3 ? 2 : value < 30 ? 1 : 0)}${unit}`;
+  const format = (value: number): string =>
+    Number.isNaN(value) ? 'failed' : `${value.toFixed(value < 3 ? 2 : value < 30 ? 1 : 0)}${unit}`;
   const [ours = Number.NaN, baseline] = values;
   return tableLine([
     note ? `${what} (${note})` : what,
     ...values.map(format),
-    ...(baseline === undefined ? [] : [(ours / baseline).toFixed(2)]),
+    ...(baseline === undefined ? [] : [Number.isNaN(baseline) ? '' : (ours / baseline).toFixed(2)]),
     Object.entries(references)
       .map(([name, value]) => `${name}: ${format(value)}`)
       .join(', '),

@@ -2,85 +2,16 @@
  * The parts of the benchmark that need real hosts. Each boots the lab's `shop` cluster, and gives the console only the
  * names of the nodes.
  */
-import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { execa, execaSync } from 'execa';
 import { healthyPattern } from '../test/helpers/screen-text.ts';
-import { labHome, labScript } from '../test/lab/script.ts';
-import { type Command, healthyOn, inTurn, type Setting, withCleanup, withConsole } from './builds.ts';
+import { type Command, healthyOn, inTurn, type Setting, withConsole } from './builds.ts';
+import { envOf, type Lab, NAMES, NODES, run, SETTLE_MS, timed, withLab } from './lab.ts';
 import { type Figure, mean, median } from './statistics.ts';
 import { sum } from './usage.ts';
 
-const NODES = ['node01', 'node02', 'node03'];
-const NAMES = ['--nodes', NODES.join(',')];
-const SETTLE_MS = 120_000;
 const SCRAPE_MS = 15_000;
 
-type Shop = {
-  /** Runs a command as root on a node. */
-  readonly root: (node: string, ...args: readonly string[]) => Promise<{ readonly stdout: string }>;
-  /** Wraps a command so that it runs in the namespaces of the lab's jump host. */
-  readonly onJumpHost: (...args: readonly string[]) => Command;
-  /** Creates an empty folder for configuration and state. */
-  readonly newHome: () => string;
-};
-
-const withShop = async <T>(name: string, use: (shop: Shop) => Promise<T>): Promise<T> => {
-  const env = { LAB_CLUSTER: 'shop', LAB_NAME: `${process.env.LAB_NAME ?? ''}${name}`, LAB_DIR: labHome };
-  const lab = execa({ env });
-  const check = await lab(labScript, ['check'], { reject: false });
-  if (check.failed) throw new Error(`no lab can run here: ${check.stdout.replaceAll('\n', '; ')}`);
-  const homes = mkdtempSync(join(tmpdir(), 'plasmatop-bench-'));
-  const settle = async (): Promise<void> => {
-    const endMs = performance.now() + SETTLE_MS;
-    while ((await lab(labScript, ['settled'], { reject: false })).failed) {
-      if (performance.now() > endMs) throw new Error('the shop does not become healthy');
-      await sleep(1000);
-    }
-  };
-  const down = (): void => {
-    rmSync(homes, { recursive: true, force: true });
-    execaSync(labScript, ['down'], { env });
-  };
-  return withCleanup(down, async () => {
-    await lab(labScript, ['down']);
-    await lab(labScript, ['up']);
-    await settle();
-    // Starting each command through lab.sh would add a tenth to the time of the manual check. Instead, one process
-    // stays on the jump host, and commands enter its namespaces with nsenter, which takes almost no time.
-    const jumpProcess = lab(labScript, ['jump', 'sh', '-c', 'echo; exec cat'], { reject: false });
-    await once(jumpProcess.stdout, 'data');
-    return use({
-      root: (node, ...args) => lab(labScript, ['exec', node, ...args]),
-      onJumpHost: (...args) => [
-        'nsenter',
-        '-t',
-        String(jumpProcess.pid),
-        '--net',
-        '--mount',
-        `--wd=${homes}`,
-        ...args,
-      ],
-      newHome: () => mkdtempSync(join(homes, 'home-')),
-    }).finally(() => jumpProcess.stdin.end());
-  });
-};
-
-const envOf = (home: string) => ({ XDG_CONFIG_HOME: home, XDG_STATE_HOME: home });
-
-const timed = async (run: () => Promise<unknown>): Promise<number> => {
-  const fromMs = performance.now();
-  await run();
-  return performance.now() - fromMs;
-};
-
-const run = ([file, ...args]: Command, env = {}) =>
-  execa(file, args, { env, stdin: 'ignore', timeout: SETTLE_MS });
-
-const byHand = ({ onJumpHost }: Shop): Promise<number> =>
+const byHand = ({ onJumpHost }: Lab): Promise<number> =>
   timed(() =>
     Promise.all(
       NODES.map((node) => run(onJumpHost('ssh', '-o', 'ControlPath=none', node, 'systemctl --failed'))),
@@ -94,7 +25,7 @@ const EXPECTED_STATUS = [
   /^patroni +ok .*leader/mu,
 ];
 
-const status = ({ onJumpHost, newHome }: Shop, build: Command): Promise<number> =>
+const status = ({ onJumpHost, newHome }: Lab, build: Command): Promise<number> =>
   timed(async () => {
     const { stdout } = await run(onJumpHost(...build, 'status', ...NAMES), envOf(newHome()));
     if (!EXPECTED_STATUS.every((line) => line.test(stdout)))
@@ -102,7 +33,7 @@ const status = ({ onJumpHost, newHome }: Shop, build: Command): Promise<number> 
   });
 
 export const measureStatus = ({ builds, rounds }: Setting): Promise<readonly Figure[]> =>
-  withShop('b1', async (shop) => {
+  withLab('shop', 'b1', async (shop) => {
     // Fills the compile cache and the page cache.
     await inTurn(builds, (build) => status(shop, build));
     const byHandMs: number[] = [];
@@ -128,7 +59,7 @@ const SCRAPED = ['init.scope', 'system.slice/dbus.service', 'system.slice/promet
  * The CPU time so far in seconds, averaged over the nodes: `total` for all processes, and `scraped` for those in
  * `SCRAPED`.
  */
-const nodeCpu = async ({ root }: Shop) => {
+const nodeCpu = async ({ root }: Lab) => {
   const files = ['.', ...SCRAPED].map((group) => `/sys/fs/cgroup/${group}/cpu.stat`);
   const stats = await Promise.all(NODES.map((node) => root(node, 'grep', '-h', 'usage_usec', ...files)));
   const seconds = stats.map(({ stdout }) =>
@@ -141,7 +72,7 @@ const nodeCpu = async ({ root }: Shop) => {
 };
 
 /** The values of `nodeCpu` in seconds per minute, measured while `during` runs. */
-const cpuDuring = async (shop: Shop, during: () => Promise<unknown>) => {
+const cpuDuring = async (shop: Lab, during: () => Promise<unknown>) => {
   const before = await nodeCpu(shop);
   const fromMs = performance.now();
   await during();
@@ -151,7 +82,7 @@ const cpuDuring = async (shop: Shop, during: () => Promise<unknown>) => {
 };
 
 /** Scrapes a node with gzip, as Prometheus does. Debian's node_exporter has the systemd collector enabled. */
-const scrape = async ({ onJumpHost }: Shop, node: string): Promise<void> => {
+const scrape = async ({ onJumpHost }: Lab, node: string): Promise<void> => {
   const { stdout } = await run(
     onJumpHost('curl', '-fsS', '--compressed', '--noproxy', '*', `${node}:9100/metrics`),
   );
@@ -161,7 +92,7 @@ const scrape = async ({ onJumpHost }: Shop, node: string): Promise<void> => {
 /** Each build watches a shop of its own, at the same time, so that other load affects both. */
 export const measureNode = async ({ builds, windowMs, rounds }: Setting): Promise<readonly Figure[]> => {
   let warning: string | undefined;
-  const cost = async (shop: Shop, build: Command) => {
+  const cost = async (shop: Lab, build: Command) => {
     const env = envOf(shop.newHome());
     const watched = await withConsole(shop.onJumpHost(...build, ...NAMES), { env }, async (session) => {
       // The first scan for connections takes about 35 s, and the console polls less often 30 s after that.
@@ -183,11 +114,11 @@ export const measureNode = async ({ builds, windowMs, rounds }: Setting): Promis
     return { console: watched.total - baseline, exporter: scraped, baseline };
   };
   const bootAndMeasure = (
-    booted: readonly (readonly [Shop, Command])[],
+    booted: readonly (readonly [Lab, Command])[],
   ): Promise<Awaited<ReturnType<typeof cost>>[]> => {
     const build = builds[booted.length];
     if (build === undefined) return Promise.all(booted.map((pair) => cost(...pair)));
-    return withShop(`b${booted.length + 1}`, (shop) => bootAndMeasure([...booted, [shop, build]]));
+    return withLab('shop', `b${booted.length + 1}`, (shop) => bootAndMeasure([...booted, [shop, build]]));
   };
   const costs = await bootAndMeasure([]);
   const exporter = mean(costs.map((each) => each.exporter));

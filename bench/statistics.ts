@@ -42,6 +42,6 @@ export const compareWithMinimal = (
   builds: readonly (readonly number[])[],
 ): readonly Figure[] =>
   minimal.map((value, at) => ({
-    values: builds.flatMap((all) => all[at] ?? []),
+    values: builds.map((all) => all[at] ?? Number.NaN),
     references: { 'minimal program': value },
   }));

@@ -64,7 +64,7 @@ type CheckHistory = {
   /** The length of the current run of passes, or of failures. */
   readonly streak: number;
   readonly hangsInRow: number;
-  /** How often the same failure, without a response, has been repeated. */
+  /** How often the same failure, with the same response or none, has been repeated. */
   readonly repeatedFailures: number;
   /** The check has passed, or failed often enough, to use a long interval. A command's new failure resets this. */
   readonly isConfirmed: boolean;
@@ -86,7 +86,10 @@ const addResult = (
 ): CheckHistory => {
   const { lastResult } = history;
   const streak = lastResult?.ok === result.ok ? history.streak + 1 : 1;
-  const isSameFailure = !result.ok && failureKind(lastResult) === result.failure.kind && !result.response;
+  const isSameFailure =
+    !result.ok &&
+    failureKind(lastResult) === result.failure.kind &&
+    isDeepStrictEqual(lastResult?.response, result.response);
   const staysConfirmed = history.isConfirmed && spec.kind !== 'command';
   return {
     lastResult: result,

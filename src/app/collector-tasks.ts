@@ -73,6 +73,7 @@ export type Collect = (node: NodeName, trigger: Trigger, request?: CollectReques
 
 /** The tasks of the collectors, and the functions that trigger them. */
 export const collectorTasks = ({
+  config: { topology },
   nodes,
   clock,
   observe,
@@ -102,11 +103,12 @@ export const collectorTasks = ({
   const nodesAwaitingSnapshot = new Set<NodeName>();
   let knownFaultKeys: ReadonlySet<string> = new Set();
 
-  /** Marks a run as pending. After `reload` it is due when the cooldown ends, and otherwise at once (-Infinity). */
+  /** Marks a run as pending. It is due when its cooldown ends, if it has one, and otherwise at once (-Infinity). */
   const scheduleRun = (collector: CollectorState, trigger: Trigger): void => {
-    const replacesPendingRun = trigger === 'fault' || trigger === 'events';
+    const replacesPendingRun = (trigger === 'fault' && !collector.isCostly) || trigger === 'events';
     if (collector.pending && !replacesPendingRun) return;
-    const dueMs = trigger === 'reload' ? collector.lastRunMs + COLLECTOR_COOLDOWN_MS : -Infinity;
+    const hasCooldown = trigger === 'reload' || (trigger === 'fault' && collector.isCostly === true);
+    const dueMs = hasCooldown ? collector.lastRunMs + COLLECTOR_COOLDOWN_MS : -Infinity;
     collector.pending = { trigger, dueMs, retries: RETRIES };
   };
   /** Starts the node's pending runs that are due, or defers them until its first snapshot is in the facts. */
@@ -145,11 +147,14 @@ export const collectorTasks = ({
     'response' in observation &&
     isDeepStrictEqual(cluster().facts[observation.kind].get(observation.node), observation.response);
   /** Passes the observation on, unless the facts hold it and no different one is still on its way to them. */
-  const report = (collector: CollectorState, observation: Observation): void => {
+  const report = (collector: CollectorState, observation: Observation, wasRequested: boolean): void => {
     trace({ kind: 'collected', observation });
     if (isInFacts(observation) && isInFacts(collector.lastObservation ?? observation)) return;
     collector.lastObservation = observation;
-    observe(observation, collector.isRoutine?.(observation) === true && !isActionWaiting?.());
+    // During a fault, most readings differ a little from the last, and the clock ticks every second anyway.
+    const isUpdate = cluster().headline.verdict !== 'ok' && !wasRequested && !isFirstOfKind(observation);
+    const isRoutine = isUpdate || collector.isRoutine?.(observation) === true;
+    observe(observation, isRoutine && !isActionWaiting?.());
   };
   const isFirstOfKind = (result: Collected | undefined): boolean =>
     result !== undefined && 'response' in result && !cluster().facts[result.kind].has(result.node);
@@ -165,9 +170,8 @@ export const collectorTasks = ({
     collector.lastRunMs = clock.monotonic();
     const request = mergeRequests(callers);
     const read = async () => (signal.aborted ? undefined : collector.collect(signal, request));
-    const isForView = [pending, ...callers].some(
-      (requester) => requester && VIEW_TRIGGERS.includes(requester.trigger),
-    );
+    const requesters = [pending, ...callers].filter((requester) => requester !== undefined);
+    const isForView = requesters.some(({ trigger }) => VIEW_TRIGGERS.includes(trigger));
     const result = await (isForView ? viewQueue.add(read) : read());
     // `suppliesCollector` reports data that this collector has read, so it runs before the first result is used.
     if (collector.suppliesCollector && isFirstOfKind(result))
@@ -179,11 +183,14 @@ export const collectorTasks = ({
     if (!isDeepStrictEqual(spots, cluster().facts.blindSpots.get(node.name) ?? []))
       observe({ kind: 'blindSpots', node: node.name, response: spots }, !isActionWaiting?.());
     if (result?.kind === 'view') for (const caller of callers) caller.data = result.data;
-    else if (result) report(collector, result);
+    else if (result) report(collector, result, requesters.length > 0);
     collector.hasResult = result !== undefined;
     return collector.hasResult;
   };
 
+  /** Without services, discovery is about to replace these tasks, and would have to share the nodes with them. */
+  const isPremature = ({ callers }: CollectorState): boolean =>
+    topology.services.length === 0 && callers.length === 0;
   const taskOf = (nodeCollector: NodeCollector, collector: CollectorState): PollTask => ({
     id: collector.id,
     intervalMs: collector.everyMs ?? Infinity,
@@ -192,7 +199,7 @@ export const collectorTasks = ({
         return collector.everyMs ?? Infinity;
       return collector.changesRarely && collector.hasResult ? RARE_INTERVAL_MS : STABLE_INTERVAL_MS;
     },
-    run: (signal) => runCollector(nodeCollector, collector, signal),
+    run: async (signal) => isPremature(collector) || runCollector(nodeCollector, collector, signal),
   });
 
   return {

@@ -27,11 +27,11 @@ import type { PollTaskOptions } from './poll-options.ts';
 export const shouldCheckRights = ({ ssh, readOnly }: Pick<Config, 'ssh' | 'readOnly'>): boolean =>
   ssh.enabled && ssh.checkRights && !readOnly && !(ssh.sudo && ssh.sudoNeedsPassword);
 
-/** Whether nothing has changed but the time and the usage of CPU and memory, which need not be drawn at once. */
+/** Whether nothing has changed but the time, status texts and the usage of CPU and memory, which need not be drawn at once. */
 const isUnchanged = (snapshot: NodeUnits, previous: NodeUnits | undefined): boolean => {
   const withoutUsage = ({ systemState, units }: NodeUnits) => [
     systemState,
-    units.map(({ memory: _, ...unit }) => unit),
+    units.map(({ memory: _, statusText: __, ...unit }) => unit),
   ];
   const isSameUnits = snapshot.units === previous?.units && snapshot.systemState === previous.systemState;
   return (

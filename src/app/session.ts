@@ -5,6 +5,7 @@
 
 import { personOf } from '../act/audit/records.ts';
 import { currentOperator, openAudit, thisProcess } from '../act/audit-file/audit.ts';
+import { REQUESTS_WINDOW_MS } from '../act/outcome/requests.ts';
 import { type UnresolvedWatch, watchUnresolved } from '../act/outcome/watch-unresolved.ts';
 import { balancerNodesFor } from '../act/plan/balancers.ts';
 import { nodesToCompare } from '../act/plan/unit-contents.ts';
@@ -19,7 +20,7 @@ import type { SudoPassword } from '../act/run/sudo-password.ts';
 import { probeOptionsOf } from '../config/evaluation-options.ts';
 import type { Config } from '../config/types.ts';
 import { focusOn } from '../diagnose/focus.ts';
-import type { Clock } from '../lib/clock.ts';
+import type { CancelTimer, Clock } from '../lib/clock.ts';
 import { watchFiles } from '../lib/file-watch.ts';
 import type { Action, Plan } from '../model/action.ts';
 import { isAdHoc } from '../model/actions/custom-command.ts';
@@ -44,7 +45,7 @@ import type { SshPool } from '../observe/ssh/pool.ts';
 import { waitAtMost } from '../observe/ssh/wait.ts';
 import type { RootAccess } from '../observe/sudo/as-root.ts';
 import type { EffectOf } from '../state/effects.ts';
-import { nodesAtFullRate } from '../state/poll-rate.ts';
+import { logIntervalMs, nodesAtFullRate } from '../state/poll-rate.ts';
 import type { Dialog } from '../state/state.ts';
 import type { AppStore } from '../state/store.ts';
 import { planningState } from '../state/unit-preview.ts';
@@ -161,8 +162,12 @@ export const createSession = ({
     sudo: ssh.sudo,
     seenLines: seenLinesOn,
     clock,
-    observe,
+    observe: (observation) =>
+      observation.kind === 'log'
+        ? inbox.observeLog(observation, logIntervalMs(store.getState()))
+        : observe(observation),
     push: inbox.push,
+    observeRoutine: (observation) => observe(observation, true),
     latestFacts: (node, unit) => inbox.pendingFacts(node, unit) ?? unitOn(store.getState(), node, unit),
     onUnitsChanged: tasks.recheckChangedUnits,
     takeSnapshot: tasks.takeSnapshot,
@@ -212,6 +217,18 @@ export const createSession = ({
   const finishReadings = async (readings: readonly NodeReading[]): Promise<void> => {
     await Promise.all(readings.map(({ done }) => done));
     inbox.flush();
+  };
+  const readRequests = (): Promise<void> =>
+    finishReadings(
+      [...facts().traffic].flatMap(([node, logs]) =>
+        logs.length === 0 ? [] : { node, done: tasks.collect(node, 'outcome') },
+      ),
+    );
+  let cancelGateReading: CancelTimer | undefined;
+  /** After each step, a rollout waits for the requests of one window. */
+  const readRequestsForGate = (): void => {
+    cancelGateReading?.();
+    cancelGateReading = clock.after(REQUESTS_WINDOW_MS, () => void readRequests());
   };
   const refreshPlanFacts = (plans: readonly Plan[]): readonly NodeReading[] => {
     // A unit file may have been edited a moment ago.
@@ -263,9 +280,11 @@ export const createSession = ({
         // As long as it takes to detect that a service is unhealthy.
         stableMs: (services) => stabilityPeriodMs(topology, poll, services),
         pollNow: tasks.pollNode,
+        readRequests,
         onAction: (action) => {
           store.dispatch({ kind: 'action', action });
           if (action.outcome === 'failed') tasks.fire(action.plan.target.node, 'failed-action');
+          if (action.outcome !== undefined && rollouts?.running().length) readRequestsForGate();
           // Otherwise a step that has failed would be recommended until the next read of the file.
           if (action.outcome !== undefined && !isGoodOutcome(action.outcome)) void observeAudit();
         },
@@ -420,6 +439,7 @@ export const createSession = ({
     /** Ends polling and the tracking of actions, and calls `closeSsh`. Resolves with the actions without an outcome. */
     stop: async (closeSsh?: () => Promise<void>): Promise<readonly Action[]> => {
       stopReplanning();
+      cancelGateReading?.();
       stopWatchingAudit?.();
       stopWatchingAudit = undefined;
       unresolvedWatch?.close();

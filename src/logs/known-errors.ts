@@ -398,7 +398,9 @@ const LOCAL_SERVER = /(?:127\.0\.0\.1|localhost|\[::1\]):(\d{2,5})\b|\/([\w.-]{1
 
 /** The local port, or the name of the Unix socket, at which a program has found no server. */
 export const unreachableServerIn = (text: string): string | undefined => {
-  // The request, which a client has chosen, comes before nginx's own field.
-  const ownText = text.slice(text.lastIndexOf(', upstream: ') + 1);
-  return NO_SERVER.test(text) ? LOCAL_SERVER.exec(ownText)?.slice(1).join('') : undefined;
+  // From `client:` on, a visitor has chosen all that nginx logs, apart from the upstream.
+  const [ownText = ''] = text.split(', client: ', 1);
+  const upstream = /, upstream: "([^"]{0,200})/u.exec(text)?.[1] ?? '';
+  const match = LOCAL_SERVER.exec(ownText) ?? LOCAL_SERVER.exec(upstream.split('/', 3).join('/'));
+  return NO_SERVER.test(ownText) ? match?.slice(1).join('') : undefined;
 };

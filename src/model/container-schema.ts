@@ -15,6 +15,7 @@ export const containerSchema = z.object({
   mayBeOneOff: z.boolean(),
   /** Set if it has exited with 0 right after its start, although it runs a `server`, or a `shell` without a command. */
   endsByItself: z.enum(['shell', 'server']).optional(),
+  hasHealthCheck: z.literal(true).optional(),
   /** Its loopback address leads to itself alone, and not to its node. */
   hasOwnNetwork: z.literal(true).optional(),
   /** A deployment replaces it, or has done so seconds ago, so its ports may be closed. */

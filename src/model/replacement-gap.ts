@@ -3,8 +3,8 @@
 import type { CheckFacts } from './cluster.ts';
 import type { NodeUnits, UnitFacts } from './observation.ts';
 
-/** A failure waits this long for Docker's state, ms. */
-const AWAIT_DOCKER_MS = 10_000;
+/** For how long a failure is excused while Docker's state is awaited, and at most, even if no new state comes, ms. */
+const EXCUSED_MS = { untilAsked: 10_000, max: 25_000 };
 
 /**
  * Whether a check that used to pass gets no answer because its container is being replaced, or may do so because Docker
@@ -18,6 +18,7 @@ export const mayBeReplacementGap = (
   if (unit?.container === undefined || lastOk === undefined || last?.ok !== false || last.response)
     return false;
   const firstMs = firstFailure?.atMs ?? last.atMs;
-  const awaitsDocker = (snapshot?.atMs ?? 0) <= firstMs && last.atMs - firstMs < AWAIT_DOCKER_MS;
-  return unit.container.isBeingReplaced === true || awaitsDocker;
+  const failingMs = last.atMs - firstMs;
+  if (unit.container.isBeingReplaced) return failingMs < EXCUSED_MS.max;
+  return (snapshot?.atMs ?? 0) <= firstMs && failingMs < EXCUSED_MS.untilAsked;
 };

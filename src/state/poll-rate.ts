@@ -64,3 +64,12 @@ export const nodesAtFullRate = (state: AppState, before: AppState): readonly Nod
   );
   return [...nodesOfOpenPage(state), ...nodesOfFaults(state), ...newWarnings.flatMap(({ nodes }) => nodes)];
 };
+
+/** The shortest time between two evaluations for new log lines, ms. A busy service logs several lines a second. */
+const LOG_INTERVAL_MS = { healthy: 5000, otherwise: 1000 };
+
+/** How often the lines of the journal feeds are added to the facts, ms. The search for errors gets them at once. */
+export const logIntervalMs = (state: AppState): number => {
+  if (openRollouts(state).length > 0) return 0;
+  return state.cluster.headline.verdict === 'ok' ? LOG_INTERVAL_MS.healthy : LOG_INTERVAL_MS.otherwise;
+};

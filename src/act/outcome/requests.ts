@@ -19,6 +19,12 @@ import { ABANDONED, type ActionEnd } from './goal.ts';
 
 /** The longest wait for the access logs after a change, ms. */
 const REQUESTS_WAIT_MS = 30_000;
+const POLL_MS = 200;
+
+/** The requests of this long after a change show its result, ms. */
+export const REQUESTS_WINDOW_MS = INTERVAL_MS / 2;
+
+type RequestOptions = Pick<RunnerOptions, 'cluster' | 'clock' | 'readRequests'>;
 
 /** The failing or slow requests of each service that has some. */
 export type RequestFailuresByService = ReadonlyMap<ServiceName, FailingRequests>;
@@ -58,36 +64,38 @@ export const awaitsRequests = (cluster: Cluster, sinceMs: number): boolean =>
     const isUndecided = failures.some(({ novelty, lastMs }) =>
       novelty === 'suspected' ? lastMs > sinceMs : novelty === 'new' && atMs - lastMs > INTERVAL_MS / 2,
     );
-    return perSecond > 0 && (atMs < sinceMs + INTERVAL_MS / 2 || isUndecided);
+    return perSecond > 0 && (atMs < sinceMs + REQUESTS_WINDOW_MS || isUndecided);
   });
 
 /** Waits until the access logs show how requests fare after a change that ended at `endedMs`. Never rejects. */
 export const awaitAccessLogs = async (
-  { cluster, clock }: Pick<RunnerOptions, 'cluster' | 'clock'>,
+  { cluster, clock, readRequests }: RequestOptions,
   endedMs: number,
   signal: AbortSignal,
   onProgress: (message: string) => void,
 ): Promise<void> => {
   const untilMs = clock.activeMs() + REQUESTS_WAIT_MS;
-  while (awaitsRequests(cluster(), endedMs) && clock.activeMs() < untilMs && !signal.aborted) {
-    onProgress('healthy, waiting for the access logs to show the result');
-    await pause(1000, signal);
-  }
+  const isWaiting = (): boolean =>
+    awaitsRequests(cluster(), endedMs) && clock.activeMs() < untilMs && !signal.aborted;
+  if (!isWaiting()) return;
+  onProgress('healthy, waiting for the access logs to show the result');
+  const elapsedMs = Math.max(0, clock.now() - endedMs);
+  await pause(Math.max(0, REQUESTS_WINDOW_MS - elapsedMs), signal);
+  if (isWaiting()) void readRequests?.();
+  while (isWaiting()) await pause(POLL_MS, signal);
 };
 
 /**
  * Notes which requests fail before an action. The returned function waits for the requests after its success, and adds
  * what they show to the result. Failures that existed before may have another cause, so they do not fail the action.
  */
-export const createRequestVerifier = (
-  { cluster, clock }: Pick<RunnerOptions, 'cluster' | 'clock'>,
-  signal: AbortSignal,
-) => {
+export const createRequestVerifier = (options: RequestOptions, signal: AbortSignal) => {
+  const { cluster, clock } = options;
   const before = requestFailuresByService(cluster());
   return async (end: ActionEnd, onProgress: (message: string) => void): Promise<ActionEnd> => {
     if (!isGoodOutcome(end.outcome)) return end;
     const endedMs = clock.now();
-    await awaitAccessLogs({ cluster, clock }, endedMs, signal, onProgress);
+    await awaitAccessLogs(options, endedMs, signal, onProgress);
     if (signal.aborted) return ABANDONED;
     // The first reading after the action may still count requests that failed during it.
     const newFailures = worsenedRequestsText(cluster(), before, endedMs + INTERVAL_MS);

@@ -24,6 +24,8 @@ export type RunnerOptions = {
    * configuration. `sudoInput` is the password, if sudo needs one. Never rejects.
    */
   readonly readStartConditions?: (plan: Plan, sudoInput?: string) => Promise<void>;
+  /** Reads the access logs into the facts now, instead of at their next interval. Never rejects. */
+  readonly readRequests?: () => Promise<void>;
   /**
    * Reads the ports, processes and logs of units, to compare them before and after a restart. If absent, only health
    * checks count.

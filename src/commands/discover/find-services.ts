@@ -17,12 +17,14 @@ import type { DiscoveryResult } from '../../discovery/discovery-result.ts';
 import type { DiscoverOptions } from '../../discovery/discovery-state.ts';
 import { syncDiscoveryMemory } from '../../discovery/memory-file.ts';
 import { skipRejected } from '../../discovery/rejections.ts';
+import { isSettled } from '../../discovery/settling.ts';
 import {
   type DiscoveredTopology,
   EMPTY_DISCOVERY,
   hasUnprobedServices,
   toDiscoveredTopology,
 } from '../../discovery/to-topology.ts';
+import type { CancelTimer } from '../../lib/clock.ts';
 import { pause } from '../../lib/pause.ts';
 import { tryRead } from '../../lib/try-read.ts';
 import { pick } from '../../model/collections.ts';
@@ -33,6 +35,7 @@ import { createProber, type Prober } from '../../observe/checks/prober.ts';
 import type { KnownRoutes } from '../../observe/checks/routes.ts';
 import type { SshPool } from '../../observe/ssh/pool.ts';
 import { hasNoSignalSince } from '../../observe/systemd/signal-feed.ts';
+import type { AppState } from '../../state/state.ts';
 import type { CommandContext } from '../command.ts';
 import { type ConfigLoader, followFiles, type StartUpdater } from '../console/watch-files.ts';
 import { openConnections, untilState } from '../live.ts';
@@ -40,6 +43,10 @@ import { openConnections, untilState } from '../live.ts';
 /** The time between two searches that found nothing. */
 export const RETRY_MS = 5000;
 const SNAPSHOT_WAIT_MS = 500;
+/** Each result that is shown restarts all readings. Where every unit runs, the ports get this long to be probed first. */
+const PROBING_WAIT_MS = 2500;
+/** The search for dependencies waits this long for the first verdict, which it would delay. */
+const VERDICT_WAIT_MS = 5000;
 /** How often an open console looks for new services. A service is added once it has been seen twice in a row. */
 const WATCH_MS = 10_000;
 
@@ -190,6 +197,21 @@ export const discoverInBackground = (load: ConfigLoader, context: CommandContext
   const stopController = new AbortController();
   const stopped = stopController.signal;
 
+  let awaitsFirstVerdict = true;
+  /** Lets the console read the services that it has just been given, because discovery keeps this thread busy. */
+  const yieldToReadings = async ({ store }: App, result: DiscoveryResult): Promise<void> => {
+    const hasSnapshots = ({ facts }: AppState) => result.nodes.every(({ node }) => facts.units.has(node));
+    await untilState(store, hasSnapshots, SNAPSHOT_WAIT_MS, context);
+    if (!awaitsFirstVerdict || hasUnprobedServices(result)) return;
+    awaitsFirstVerdict = false;
+    await untilState(
+      store,
+      ({ cluster }) => cluster.headline.verdict !== 'unknown',
+      VERDICT_WAIT_MS,
+      context,
+    );
+  };
+
   /** Applies each discovery result to the app until the search ends. Resolves with false if no node was reached. */
   const discoverContinuously = async (app: App): Promise<boolean> => {
     const isQuietFor = (node: NodeName, ms: number) =>
@@ -204,17 +226,20 @@ export const discoverInBackground = (load: ConfigLoader, context: CommandContext
     // The first result has only one node, so it is used only to recognise PlasmaCloud and is not shown.
     let isPlasmaCloud = runsPlasmaCloud(firstResult, false);
     if (isPlasmaCloud) await results.return(undefined);
+    let cancelShowing: CancelTimer | undefined;
+    stopped.addEventListener('abort', () => cancelShowing?.(), { once: true });
     for await (const result of results) {
+      const mayWait = cancelShowing === undefined && discovered === EMPTY_DISCOVERY;
+      cancelShowing?.();
       isPlasmaCloud = runsPlasmaCloud(result);
       if (isPlasmaCloud || stopped.aborted) break;
-      show(app, mergeWithEarlierRuns(result, app.config(), context));
-      // The systemd snapshots of these services come first, because probing the ports keeps this thread busy.
-      await untilState(
-        app.store,
-        ({ facts }) => result.nodes.every(({ node }) => facts.units.has(node)),
-        SNAPSHOT_WAIT_MS,
-        context,
-      );
+      const showResult = () => show(app, mergeWithEarlierRuns(result, app.config(), context));
+      if (mayWait && hasUnprobedServices(result) && isSettled(result)) {
+        cancelShowing = context.clock.after(PROBING_WAIT_MS, showResult);
+        continue;
+      }
+      showResult();
+      await yieldToReadings(app, result);
     }
     if (isPlasmaCloud && !stopped.aborted) {
       discovered = undefined;

@@ -94,7 +94,7 @@ const LEAD_MS = { ordinary: 30_000, error: 300_000 };
  */
 const isAboutFault = (error: NodeError, cause: Finding, cluster: Cluster): boolean => {
   const { isNew, isOrdinary, sinceMs } = error;
-  if (!isNew && (mayBeNew(error) || contradictsHealth(error, cluster)))
+  if (!isNew && (mayBeNew(error, cluster) || contradictsHealth(error, cluster)))
     return cause.services.includes(error.name);
   if (isAgeUnknown(cause, cluster.facts)) return isNew;
   const leadMs = cause.changeInterval.fromMs - sinceMs;

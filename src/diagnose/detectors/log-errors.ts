@@ -47,7 +47,7 @@ export const logErrors: Detector = {
   kind: LOG_ERRORS,
   title: 'New errors in a log',
   condition:
-    'A service passes its checks, but keeps logging an error that it did not log before. If it has no health check, an error that it has logged since its log began counts, too.',
+    'A service passes its checks, but keeps logging an error that it did not log before. If it has no health check, an error that it has logged since its start counts, too.',
   role: 'anomaly',
   isTransient: true,
   detect: (cluster) => {
@@ -87,7 +87,7 @@ export const logErrors: Detector = {
         summary: ({ place }) =>
           byService.size === 1 || isConfirmed
             ? `${title} ${verb} on ${place}${isConfirmed ? confirmationText : ''}.`
-            : `${title} and ${plural(byService.size - 1, 'other service')} log new errors.`,
+            : `${title} and ${plural(byService.size - 1, 'other service')} log ${isNew ? 'new ' : ''}errors.`,
         isUnexplained: true,
         sinceMs,
         predatesConsole: sinceMs <= cluster.facts.startedAtMs,
@@ -108,7 +108,7 @@ export const loggedCause: Detector = {
   onlyQuotesLog: true,
   detect: (cluster) =>
     groupsOf(explainingErrors(cluster), ({ name }) => name).map((errors): Detection => {
-      const { name, text, sinceMs } = errors[0];
+      const { name, text, sinceMs, isNew } = errors[0];
       const instances = membersOf(cluster, name).filter((one) =>
         errors.some(({ instance }) => instance === one),
       );
@@ -117,9 +117,10 @@ export const loggedCause: Detector = {
         subjects: instances.map(instanceSubject),
         services: [name],
         subjectLabel: `logged by ${name}`,
-        why: 'new error',
+        why: isNew ? 'new error' : 'error',
         log: messageOf(text),
-        summary: ({ place }) => `${serviceTitle(cluster.topology, name)} fails with a new error on ${place}.`,
+        summary: ({ place }) =>
+          `${serviceTitle(cluster.topology, name)} fails with ${isNew ? 'a new' : 'an'} error on ${place}.`,
         ...(idleServer && { obstacle: idleServer.why }),
         advice: idleServer ? ({ nodes }) => `${idleServer.remedy} on ${nodes}` : readLogAdvice(instances),
         sinceMs,

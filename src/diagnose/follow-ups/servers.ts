@@ -9,6 +9,7 @@ import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
 import { isContainer } from '../../model/containers.ts';
 import { followUpOn } from '../../model/follow-ups.ts';
 import { unitOn } from '../../model/lookup.ts';
+import { portsOf } from '../../model/topology/graph.ts';
 
 /** The local port or socket at which the instance keeps finding no server. A container has a loopback of its own. */
 export const missingServerOf = (
@@ -26,9 +27,13 @@ export const idleServerObstacle = (instance: InstanceState, cluster: ClusterHeal
   const { idleServer } = followUpOn(cluster.facts, instance.node, instance.unit?.unit ?? '') ?? {};
   if (idleServer === undefined || unitOn(cluster, instance.node, idleServer.unit)) return undefined;
   const { unit, address, isDisabled } = idleServer;
+  const hasWatchedServer = cluster.topology.services.some((service) =>
+    portsOf(service).includes(Number(address)),
+  );
+  if (hasWatchedServer) return undefined;
   const place = address.endsWith('.sock') ? address : `port ${address}`;
   return {
     why: `${unit}, whose file names ${place}, is stopped${isDisabled ? ' and not enabled' : ''}`,
-    remedy: `run systemctl ${isDisabled ? 'enable --now' : 'start'} ${unit}`,
+    remedy: `${isDisabled ? 'enable and start' : 'start'} ${unit}, if it is that server,`,
   };
 };

@@ -9,8 +9,9 @@ import { isUp } from '../../model/unit-state.ts';
 import { isRefusing } from './check-verdict.ts';
 
 /** Whether the instance can be relied on to serve while another one is down. A mere warning does not prevent that. */
-export const canTakeOver = ({ verdict, degradedBy, reason }: InstanceState): boolean =>
-  verdict === 'ok' || degradedBy === 'warning' || (verdict === 'degraded' && reason?.kind === 'slow');
+export const canTakeOver = ({ verdict, degradedBy, reason, unit }: InstanceState): boolean =>
+  !unit?.container?.isBeingReplaced &&
+  (verdict === 'ok' || degradedBy === 'warning' || (verdict === 'degraded' && reason?.kind === 'slow'));
 
 /** Whether the instance is known to serve no requests, so that its interruption takes nothing from users. */
 export const doesNoWork = (instance: InstanceState): boolean => {

@@ -127,12 +127,16 @@ export const logErrorsOf = oncePerCluster((cluster): readonly NodeError[] => {
 /** An error that begins this soon after the start of its unit may have been there all along, ms. */
 const FROM_START_MS = 30_000;
 
+/** Fewer requests than this may all be those of a scanner. */
+const MIN_REJECTED_PER_SECOND = 0.2;
+
 /** Whether the instance's visitors get nothing but a status of 4xx, which counts as no failure of single requests. */
 export const rejectsAllRequests = (instance: InstanceState | undefined, cluster: ClusterHealth): boolean =>
   instanceTraffic(cluster).some(
     ({ paths = [], workingPaths, ...traffic }) =>
       traffic.instance === instance &&
       workingPaths.length === 0 &&
+      traffic.perSecond >= MIN_REJECTED_PER_SECOND &&
       paths.length > 0 &&
       paths.every(({ rejectedShare }) => rejectedShare === 1),
   );
@@ -146,7 +150,8 @@ export const contradictsHealth = (error: NodeError, cluster: ClusterHealth): boo
   const { isNew, isOrdinary, instance, name, text } = error;
   if (isNew || isOrdinary || instance === undefined) return isNew;
   const service = serviceByName(cluster.topology, name);
-  const hasHealthCheck = service?.checks.some(({ kind }) => kind !== 'tcp');
+  const hasHealthCheck =
+    instance.unit?.container?.hasHealthCheck ?? service?.checks.some(({ kind }) => kind !== 'tcp');
   if (isSystemOrJob(service) || hasHealthCheck || severityOf(error) > ERROR) return false;
   // A manager's errors are about the programs that it runs, whose state says more.
   const isManager =
@@ -292,14 +297,20 @@ const errorsAtOnset = oncePerCluster((cluster): readonly NodeError[] => {
     .filter((error) => explainsFailure(error) && !maintenanceFor(cluster, errorSubject(error), LOG_ERRORS));
 });
 
-/** An error of unknown age counts if its service has not passed its checks since the console has seen it. */
-export const mayBeNew = ({ isNew, isOrdinary, instance }: NodeError): boolean =>
-  isNew || (!isOrdinary && instance?.verdict !== 'ok' && instance?.healthyRunStartMs === undefined);
+/** An error of unknown age counts if its service runs, and has a check that has never passed. */
+export const mayBeNew = ({ isNew, isOrdinary, instance }: NodeError, { facts }: ClusterHealth): boolean => {
+  if (isNew || isOrdinary || !isUp(instance?.unit)) return isNew;
+  const checks = instance?.checks.flatMap(({ id }) => facts.checks.get(id) ?? []) ?? [];
+  return checks.some(({ last, lastOk }) => last !== undefined && lastOk === undefined);
+};
 
 const errorsWithReason = oncePerCluster((cluster) => [
   ...logErrorsOf(cluster).filter(
     (error) =>
-      mayBeNew(error) && error.instance && explainsFailure(error) && !isFromEarlierRun(cluster, error),
+      mayBeNew(error, cluster) &&
+      error.instance &&
+      explainsFailure(error) &&
+      !isFromEarlierRun(cluster, error),
   ),
   ...errorsAtOnset(cluster),
 ]);

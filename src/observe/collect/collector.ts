@@ -27,6 +27,7 @@ import type { NodeShell, ShellOptions } from './shell.ts';
  * - `new-units`: a pattern matches a unit that the node did not have before.
  * - `fault`: a new fault concerns the node or a peer. One-shot commands run these collectors only at a fault.
  * - `plan`, `send`, `failed-action`: an action is planned, is about to be sent, or has failed.
+ * - `outcome`: an action has ended, and its outcome depends on the requests since.
  * - `peer-action`: an action on another node is planned or about to be sent, and relies on this node to take over.
  * - `balanced-action`: such an action interrupts a service that may be behind a load balancer on this node.
  * - `events`, `units-view`: the operator looks at the events, or the list of all units is due.
@@ -41,6 +42,7 @@ export type Trigger =
   | 'fault'
   | 'plan'
   | 'send'
+  | 'outcome'
   | 'peer-action'
   | 'balanced-action'
   | 'events'
@@ -138,6 +140,8 @@ export type Collector<Name extends string = string, State = unknown, Result = un
     previous: NodeUnits | undefined,
     context: CollectorContext,
   ) => boolean;
+  /** Its result changes seldom and costs much, so a further fault repeats it only after a cooldown. */
+  readonly isCostly?: true;
   /** While this holds, the collector is repeated, because nothing else would report the repair. */
   readonly repeatsWhile?: (cluster: Cluster, node: ClusterNode, focus: Focus) => boolean;
   /** A trigger with plans runs the collector only for the plans that this accepts. */

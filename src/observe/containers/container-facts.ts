@@ -79,6 +79,7 @@ const detailsOf = (container: Container, bootMs: number): ContainerFacts => {
     hasRestartPolicy: restartPolicy !== 'no',
     startsAtBoot: restartsAlways(container),
     mayBeOneOff: mayBeOneOff(container),
+    ...(health !== '' && { hasHealthCheck: true }),
     ...(container.hasOwnNetwork && { hasOwnNetwork: true }),
     endsByItself: earlyEndOf(container),
     ports: [...new Set(ports.map(({ port }) => port))],

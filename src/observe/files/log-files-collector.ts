@@ -404,6 +404,7 @@ export const logFilesCollector = defineCollector({
   // Real requests are the best evidence of health, and an error may be the first of many.
   maySlowDown: ({ needsFullSpeed }) => !needsFullSpeed,
   isDue: (_, previous) => previous === undefined,
+  dueAt: ['outcome'],
   isRoutine: () => true,
   suppliesCollector: 'logErrors',
   keepsState: true,

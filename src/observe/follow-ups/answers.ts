@@ -8,7 +8,7 @@ import { sanitiseLine, sanitiseMessage } from '../../model/text/sanitise.ts';
 import { systemdName } from '../../model/topology/service-units.ts';
 import { isUnitName } from '../../model/topology/unit-name.ts';
 import type { UnitName } from '../../model/topology.ts';
-import { isDisabled, isInactive, isOutOfService } from '../../model/unit-state.ts';
+import { isDisabled, isInactive, isOutOfService, isStatic } from '../../model/unit-state.ts';
 import type { Lines } from '../collect/parts.ts';
 import { socketsIn } from '../sockets/sockets.ts';
 import { blocksIn, pairsIn } from '../systemd/properties.ts';
@@ -132,14 +132,15 @@ export const addressFactsIn = (answers: Answers, addresses: readonly string[]) =
     : addresses.map((address) => ({ address, exists: own.includes(address) || address.startsWith('127.') }));
 };
 
-/** The one unit that names the address, if it is inactive. Where several do, some are clients or alternatives. */
+/** The one unit that names the address, if it is inactive. A job is a client, and so may be one of several units. */
 export const idleServerIn = (answers: Answers, address: string): IdleServer | undefined => {
   const [only, ...others] = blocksIn(answers('server', address) ?? []).map(
     (block) => new Map(pairsIn(block)),
   );
   const unit = only?.get('Id') ?? '';
   const state = { active: only?.get('ActiveState') ?? '', unitFile: only?.get('UnitFileState') };
-  return others.length === 0 && isUnitName(unit) && isInactive(state)
+  const isJob = only?.get('Type') === 'oneshot' || isStatic(state);
+  return others.length === 0 && isUnitName(unit) && isInactive(state) && !isJob
     ? { unit, address, isDisabled: isDisabled(state) }
     : undefined;
 };

@@ -52,7 +52,10 @@ export const FOLLOW_UP_SCRIPT = asOneLine(`
       addresses) ip -o addr show ;;
       verify) case $2 in */* | *:*) ;; *) cd / && timeout 6 systemd-analyze verify --man=no -- "$2" 2>&1 | head -n 200 ;; esac ;;
       server) case $2 in [0-9]* | *.sock) cd /etc/systemd/system && grep -lswF -- "$2" *.service | head -n 5 |
-        xargs -r -d "\\n" systemctl show -p Id,ActiveState,UnitFileState -- ;; esac ;;
+        while read -r file; do
+          grep -v -e "^[#;]" -e Sec= -- "$file" | grep -qwF -- "$2" &&
+            systemctl show -p Id,Type,ActiveState,UnitFileState -- "$file" && echo;
+        done ;; esac ;;
       quadlet) [ -f "${QUADLET_FOLDER}/$2" ] &&
         timeout 4 ${QUADLET_GENERATOR} -dryrun -no-kmsg-log 2>&1 >/dev/null | grep -F -- "$2" | head -n 20 ;;
       disk) case $2 in /*) { timeout 6 find "$2" -xdev -type f -printf "%k %p\\n" 2>/dev/null; printf "\\n%s\\n" $?; } |

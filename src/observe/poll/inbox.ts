@@ -47,12 +47,14 @@ export const createInbox = ({ clock, isLarge, deliver }: InboxOptions) => {
   let dueMs = Number.POSITIVE_INFINITY;
   let deliveryDurationMs = 0;
   let deliveredMs = Number.NEGATIVE_INFINITY;
+  let logDeliveredMs = Number.NEGATIVE_INFINITY;
 
   const flush = (): void => {
     const observations = pending;
     pending = [];
     dueMs = Number.POSITIVE_INFINITY;
     deliveredMs = clock.monotonic();
+    if (observations.some(({ kind }) => kind === 'log')) logDeliveredMs = deliveredMs;
     deliver(observations);
     deliveryDurationMs = isLarge?.() ? clock.monotonic() - deliveredMs : 0;
   };
@@ -75,6 +77,12 @@ export const createInbox = ({ clock, isLarge, deliver }: InboxOptions) => {
     /** Takes a poll result. `isRoutine`: the result holds nothing new, and can wait for the next delivery. */
     observe: (observation: Observation, isRoutine = false): void =>
       enqueue(observation, isRoutine ? Number.POSITIVE_INFINITY : delayMs(BATCH_MS, cooldownMs('change'))),
+    /** Takes log lines. They are delivered at most every `everyMs`, unless something else is delivered sooner. */
+    observeLog: (observation: Observation, everyMs: number): void =>
+      enqueue(
+        observation,
+        Math.max(delayMs(BATCH_MS, cooldownMs('change')), logDeliveredMs + everyMs - clock.monotonic()),
+      ),
     /** Takes an event that should be drawn at once. The change of a unit does not wait for a cooldown. */
     push: (observation: Observation): void =>
       enqueue(

@@ -71,7 +71,9 @@ export const waitsCollector = defineCollector({
   name: 'waits',
   blindSpot: { subject: 'the connections of units' },
   everyMs: 3000,
-  maySlowDown: (_, { analysis }) => analysis.waits.flows.episodes.size === 0 && !isTracing(),
+  // Where requests arrive, a wait is the first sign of a hang.
+  maySlowDown: (_, { analysis }) =>
+    analysis.waits.flows.episodes.size + analysis.requests.size === 0 && !isTracing(),
   limits: { maxBytes: 2 * 1024 ** 2, isShared: true },
   read: async (run) => {
     const { analysis, analyse, clock, units } = run;

@@ -312,6 +312,7 @@ export const changesCollector = defineCollector({
   // The node keeps this history itself, so it is read only when somebody needs it.
   dueAt: ['fault', 'boot', 'reload', 'events', 'plan', 'send'],
   isNeededBy: (plan, _, focus) => focus?.undoesUnreadStop(plan) === true,
+  isCostly: true,
   maxWaitMs: 10_000,
   repeatsWhile: (_cluster, _node, focus) => focus.awaitsCorrection(),
   priority: 0,

@@ -371,6 +371,7 @@ export const manifestCollector = defineCollector({
   // No signal reports a changed or deleted file, so the manifest is read again before a start.
   dueAt: ['fault', 'reload', 'plan', 'send'],
   isNeededBy: dependsOnFiles,
+  isCostly: true,
   maxWaitMs: 10_000,
   repeatsWhile: (cluster, { name: node }) => {
     const wouldFailNextStart = cluster.topology.services.some(

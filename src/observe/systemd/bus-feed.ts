@@ -37,6 +37,8 @@ const POLLING_REMEDY = 'changes are seen by polling meanwhile';
 
 /** The callbacks that the bus feeds of all nodes share. */
 export type BusListener = Pick<FeedOptions, 'clock' | 'observe'> & {
+  /** Takes the observations that need not be drawn at once. */
+  readonly observeRoutine?: FeedOptions['observe'];
   /** Returns the newest facts of a unit, including those that are not delivered yet. */
   readonly latestFacts: (node: NodeName, unit: UnitName) => UnitFacts | undefined;
   /** Called with the units that have started, stopped or changed their state. */
@@ -129,7 +131,7 @@ const createThrottle = (clock: Clock, stream: FeedSession['command']['stdout']) 
 
 /** Reads one run of the bridge until the returned function is called. */
 const readBus = ({ command, markLive, fail }: FeedSession, options: BusOptions): (() => void) => {
-  const { node, clock, latestFacts, observe } = options;
+  const { node, clock, latestFacts, observe, observeRoutine = observe } = options;
   const signals = new UnitSignals(node, options.units);
   let drainTimer: NodeJS.Timeout | undefined;
   let snapshotTimer: NodeJS.Timeout | undefined;
@@ -149,8 +151,9 @@ const readBus = ({ command, markLive, fail }: FeedSession, options: BusOptions):
       fail({ kind: 'ended', detail: unreadText(result.why), remedy: POLLING_REMEDY });
       return;
     }
-    const { observations, changedUnits } = result.value;
-    for (const observation of observations) observe(observation);
+    const { observations, changedUnits, isRoutine } = result.value;
+    for (const observation of observations) (isRoutine ? observeRoutine : observe)(observation);
+    if (!isRoutine) requestSnapshot();
     if (changedUnits.size > 0) options.onUnitsChanged(node, changedUnits);
   };
   const requestSnapshot = (): void => {
@@ -178,7 +181,6 @@ const readBus = ({ command, markLive, fail }: FeedSession, options: BusOptions):
       if (reportsFailedUnit(message)) requestSnapshot();
       if (!signals.take(message)) return;
       drainTimer ??= setTimeout(drain, Math.max(COLLECT_MS, drainedMs + REPORT_MS - clock.monotonic()));
-      requestSnapshot();
     },
   });
   const onData = (chunk: Buffer): void => {

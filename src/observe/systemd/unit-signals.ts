@@ -6,6 +6,7 @@
  * - JobNew: `[id, path, unit]`.
  * - JobRemoved: `[id, path, unit, result]`.
  */
+import { isDeepStrictEqual } from 'node:util';
 import type { NodeName } from '../../model/inventory.ts';
 import type { JobEnd, Observation, UnitFacts } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
@@ -37,6 +38,13 @@ export const propertyText = (name: string, value: unknown): string | undefined =
 /** A text that changes when the unit starts, stops or enters another state. */
 export const runState = ({ unit, active, sub, invocation }: UnitFacts): string =>
   `${unit} ${active} ${sub} ${invocation}`;
+
+const NO_STATUS = new Map([['StatusText', '']]);
+
+/** Whether only the unit's status text has changed, which programs such as PHP-FPM update every few seconds. */
+const isStatusUpdate = (previous: UnitFacts, updated: UnitFacts): boolean =>
+  previous.statusText !== updated.statusText &&
+  isDeepStrictEqual(withProperties(previous, NO_STATUS), withProperties(updated, NO_STATUS));
 
 /** True if the signal says that a unit has failed, whether it is watched or not. Throws a DbusError as `take` does. */
 export const reportsFailedUnit = (message: Message): boolean => {
@@ -80,7 +88,8 @@ export class UnitSignals {
 
   /**
    * Applies all changes since the last drain to the facts that `factsOf` returns. The state of a unit without known
-   * facts is not reported. The result also names the units whose `runState` has changed.
+   * facts is not reported. The result also names the units whose `runState` has changed. `isRoutine`: nothing but
+   * status texts has changed.
    */
   drain(atMs: number, factsOf: (unit: UnitName) => UnitFacts | undefined) {
     const pending = this.#pending;
@@ -88,6 +97,7 @@ export class UnitSignals {
     const observations: Observation[] = [];
     const changedUnits = new Set<UnitName>();
     const node = this.#node;
+    let statusUpdates = 0;
     for (const [unit, { changed, ends }] of pending) {
       const previous = factsOf(unit);
       // A replaced job ends after its replacement has begun, so only the end of the current job clears it.
@@ -96,10 +106,12 @@ export class UnitSignals {
         const updated = withProperties(previous, changed);
         observations.push({ kind: 'unit', node, atMs, unit: updated });
         if (runState(previous) !== runState(updated)) changedUnits.add(unit);
+        if (isStatusUpdate(previous, updated)) statusUpdates += 1;
       }
       for (const end of ends) observations.push({ kind: 'job-end', node, end: { ...end, atMs } });
     }
-    return { observations, changedUnits };
+    const isRoutine = statusUpdates === pending.size && statusUpdates === observations.length;
+    return { observations, changedUnits, isRoutine };
   }
 
   #pendingOf(unit: UnitName): Pending {

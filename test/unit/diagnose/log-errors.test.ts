@@ -148,10 +148,14 @@ test('an error of unknown age keeps a service without a health check from being 
 
 test.each([
   [
-    'connect() failed (111: Connection refused), request: "GET /localhost:22", upstream: "http://127.0.0.1:8103/"',
+    'connect() failed (111: Connection refused), client: 10.0.0.9, request: "GET /localhost:22", upstream: "http://127.0.0.1:8103/"',
     '8103',
   ],
   ['connect() to unix:/run/app/web.sock failed (2: No such file or directory)', 'web.sock'],
+  [
+    'connect() failed (111: Connection refused), client: 10.0.0.9, upstream: "http://10.0.0.5/", host: "localhost:80"',
+    undefined,
+  ],
   ['Error: connect ECONNREFUSED 10.0.0.5:6379', undefined],
   ['upstream timed out, upstream: "http://127.0.0.1:8103/"', undefined],
 ])('the local server that a program cannot reach is read from its error: %s', (text, server) => {

@@ -4,8 +4,9 @@
  * compares with the earlier log, for example "new" or "always".
  */
 
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import {
+  awaitAccessLogs,
   awaitsRequests,
   createRequestVerifier,
   requestFailuresByService,
@@ -186,6 +187,22 @@ describe('after an action', () => {
       });
     },
   );
+
+  it('an action asks for the access logs as soon as they can show its result', async () => {
+    vi.useFakeTimers({ now: START_MS + 60_000 });
+    onTestFinished(() => void vi.useRealTimers());
+    const readAt = (atMs: number) => ({ ...evaluateSiteWith([trafficOn('node02', { atMs })]), atMs });
+    let cluster = readAt(Date.now());
+    const endedMs = Date.now();
+    const readRequests = async () => {
+      cluster = readAt(Date.now());
+    };
+    const options = { cluster: () => cluster, clock: systemClock, readRequests };
+    const waited = awaitAccessLogs(options, endedMs, new AbortController().signal, () => {});
+    await vi.runAllTimersAsync();
+    await waited;
+    expect(Date.now() - endedMs).toBe(2500);
+  });
 
   it('request failures that ended before the action finished do not count as a worsening', () => {
     expect(worsenedRequestsText(failing(0.5), new Map(), START_MS)).toBeUndefined();

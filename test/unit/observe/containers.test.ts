@@ -1,6 +1,7 @@
 /** Tests how the state that Docker 26 reports becomes a diagnosis. The lab's stories use the real Docker. */
 
 import { describe, expect, it } from 'vitest';
+import { canTakeOver } from '../../../src/diagnose/health/serving.ts';
 import { dockerCommandOf } from '../../../src/discovery/docker-commands.ts';
 import { reportsFailure } from '../../../src/logs/error-line.ts';
 import { verbCommands, verbs } from '../../../src/model/actions/verbs.ts';
@@ -12,6 +13,7 @@ import { topologyFromYaml } from '../diagnose/shop.ts';
 import {
   afterPolls,
   evaluateWorld,
+  instanceStateIn,
   NODE_CLOCK_MS,
   refuseConnections,
   START_MS,
@@ -223,6 +225,10 @@ describe('a redeployment', () => {
     expect(evaluateWorld(refused).findings.filter(({ role }) => role !== 'notice')).toEqual([]);
     const asked = withSnapshot(refused, 'node01', [isReplaced ? asBeingReplaced(facts) : facts]);
     expect(evaluateWorld(asked).headline.verdict).toBe(verdict);
+    expect(canTakeOver(instanceStateIn(asked, 'web@node01'))).toBe(false);
+    expect(
+      instanceStateIn(afterPolls(asked, 12, refuseConnections('web@node01')), 'web@node01').verdict,
+    ).toBe('down');
   });
 
   it('is shown as a start once the checks of the container fail', () => {

@@ -136,3 +136,18 @@ it('delays poll results in a large cluster after a slow delivery, but delivers p
   expect(deliver).toHaveBeenCalledExactlyOnceWith([polledSnapshot('a'), pushedEvent('b')]);
   expect(inbox.isCoolingDown()).toBe(false);
 });
+
+it('delivers the first log lines soon, and further ones after their interval or with other news', () => {
+  const { inbox, delivered } = createTestInbox();
+  const lines: Observation = { kind: 'log', node: 'node01', lines: [], dropped: 0 };
+  const deliveriesAfter = (ms: number): number => {
+    inbox.observeLog(lines, 5000);
+    vi.advanceTimersByTime(ms);
+    return delivered.flat().length;
+  };
+  inbox.start();
+  expect([100, 4800, 200, 1000].map(deliveriesAfter)).toEqual([1, 1, 3, 3]);
+  inbox.push(pushedEvent('dead'));
+  vi.advanceTimersByTime(5);
+  expect(delivered.at(-1)).toEqual([lines, pushedEvent('dead')]);
+});

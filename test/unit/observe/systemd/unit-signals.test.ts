@@ -195,7 +195,11 @@ describe('unit signals', () => {
     expect(signals.take(propertiesChanged('/org/freedesktop/systemd1/unit/ssh_2eservice', []))).toBe(false);
     expect(signals.take(jobSignal('JobRemoved', 3, 'ssh.service', 'done'))).toBe(false);
     expect(signals.take(propertiesChanged(CHAINFIRE_PATH, [['ActiveState', ['s', 'failed']]]))).toBe(true);
-    expect(signals.drain(5, () => undefined)).toEqual({ observations: [], changedUnits: new Set() });
+    expect(signals.drain(5, () => undefined)).toEqual({
+      observations: [],
+      changedUnits: new Set(),
+      isRoutine: false,
+    });
   });
 
   it('reportsFailedUnit recognises a signal that sets the ActiveState of any unit to failed', () => {
@@ -307,4 +311,20 @@ describe('a reload of the unit files', () => {
     expect(isReloaded(reloading(false))).toBe(true);
     expect(isReloaded(jobSignal('JobNew', 9, 'iam.service'))).toBe(false);
   });
+});
+
+it.each([
+  [{ StatusText: 'Requests: 7' }, true],
+  [{ StatusText: 'Stopping', SubState: 'stop' }, false],
+  [{ SubState: 'running' }, false],
+])('takes only a new status text for routine, which needs no snapshot: %j', (properties, isRoutine) => {
+  const signals = new UnitSignals('node02', UNITS);
+  const header = {
+    path: '/org/freedesktop/systemd1/unit/iam_2eservice',
+    interface: 'org.freedesktop.DBus.Properties',
+    member: 'PropertiesChanged',
+  };
+  const entries = Object.entries(properties).map(([name, value]) => [name, ['s', value]]);
+  signals.take(signal(header, 'sa{sv}as', ['org.freedesktop.systemd1.Service', entries, []]));
+  expect(signals.drain(5, runningUnit)).toMatchObject({ isRoutine, observations: [{ kind: 'unit' }] });
 });
