@@ -134,9 +134,9 @@ export const addressFactsIn = (answers: Answers, addresses: readonly string[]) =
 
 /** The one unit that names the address, if it is inactive. A job is a client, and so may be one of several units. */
 export const idleServerIn = (answers: Answers, address: string): IdleServer | undefined => {
-  const [only, ...others] = blocksIn(answers('server', address) ?? []).map(
-    (block) => new Map(pairsIn(block)),
-  );
+  const [only, ...others] = blocksIn(answers('server', address) ?? [])
+    .filter((block) => block.length > 0)
+    .map((block) => new Map(pairsIn(block)));
   const unit = only?.get('Id') ?? '';
   const state = { active: only?.get('ActiveState') ?? '', unitFile: only?.get('UnitFileState') };
   const isJob = only?.get('Type') === 'oneshot' || isStatic(state);

@@ -13,7 +13,12 @@ import {
   portsInMessage,
 } from '../../../src/model/follow-ups.ts';
 import type { LogLine, UnitFacts } from '../../../src/model/observation.ts';
-import { cycleIn, quadletErrorIn, rejectionIn } from '../../../src/observe/follow-ups/answers.ts';
+import {
+  cycleIn,
+  idleServerIn,
+  quadletErrorIn,
+  rejectionIn,
+} from '../../../src/observe/follow-ups/answers.ts';
 import { topologyFromYaml } from './shop.ts';
 import {
   afterPolls,
@@ -258,6 +263,19 @@ describe('the output of systemd 257 and podman 5.4', () => {
     expect(rejectionIn(lines, UNIT)).toBe(
       'Service has no ExecStart=, ExecStop=, or SuccessAction=; /etc/systemd/system/app.service:1: Assignment outside of section',
     );
+  });
+
+  it('gives the stopped unit that names a port, unless it is a job or one of several', () => {
+    const unit = (id: string, type: string) =>
+      `Type=${type}\nId=${id}\nActiveState=inactive\nUnitFileState=disabled\n`.split('\n');
+    const serverIn = (...lines: string[][]) => idleServerIn(() => lines.flat(), '8103');
+    expect(serverIn(unit('wiki.service', 'simple'))).toEqual({
+      unit: 'wiki.service',
+      address: '8103',
+      isDisabled: true,
+    });
+    expect(serverIn(unit('warm-up.service', 'oneshot'))).toBeUndefined();
+    expect(serverIn(unit('wiki.service', 'simple'), unit('wiki2.service', 'simple'))).toBeUndefined();
   });
 
   it('gives the error of a quadlet, and none for a sound one', () => {

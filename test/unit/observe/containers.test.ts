@@ -5,6 +5,7 @@ import { canTakeOver } from '../../../src/diagnose/health/serving.ts';
 import { dockerCommandOf } from '../../../src/discovery/docker-commands.ts';
 import { reportsFailure } from '../../../src/logs/error-line.ts';
 import { verbCommands, verbs } from '../../../src/model/actions/verbs.ts';
+import { mayBeReplacementGap } from '../../../src/model/replacement-gap.ts';
 import { containerFacts } from '../../../src/observe/containers/container-facts.ts';
 import { INSPECT_SCRIPT, parseInspection } from '../../../src/observe/containers/inspect.ts';
 import { parseListeners, unservedPort } from '../../../src/observe/containers/listeners.ts';
@@ -229,6 +230,15 @@ describe('a redeployment', () => {
     expect(
       instanceStateIn(afterPolls(asked, 12, refuseConnections('web@node01')), 'web@node01').verdict,
     ).toBe('down');
+  });
+
+  it("does not take a snapshot from the time of the failed check for Docker's answer to it", () => {
+    const unit = containerFacts(containerWith({}), 0, START_MS);
+    const failure = { kind: 'unreachable', detail: 'no route' } as const;
+    const last = { ok: false, atMs: START_MS, failure, phases: { totalMs: 3000 } } as const;
+    const check = { last, firstFailure: last, lastOk: last };
+    const isExcused = (afterMs: number) => mayBeReplacementGap(check, unit, { atMs: START_MS + afterMs });
+    expect([isExcused(3500), isExcused(4500)]).toEqual([true, false]);
   });
 
   it('is shown as a start once the checks of the container fail', () => {
