@@ -5,7 +5,7 @@
 
 import { personOf } from '../act/audit/records.ts';
 import { currentOperator, openAudit, thisProcess } from '../act/audit-file/audit.ts';
-import { REQUESTS_WINDOW_MS } from '../act/outcome/requests.ts';
+import { awaitsRequests, REQUESTS_WINDOW_MS } from '../act/outcome/requests.ts';
 import { type UnresolvedWatch, watchUnresolved } from '../act/outcome/watch-unresolved.ts';
 import { balancerNodesFor } from '../act/plan/balancers.ts';
 import { nodesToCompare } from '../act/plan/unit-contents.ts';
@@ -225,10 +225,12 @@ export const createSession = ({
       ),
     );
   let cancelGateReading: CancelTimer | undefined;
-  /** After each step, a rollout waits for the requests of one window. */
-  const readRequestsForGate = (): void => {
+  /** After each step, a rollout waits for the requests of one window, unless the step has read them itself. */
+  const readRequestsForGate = ({ servesSinceMs = clock.now() }: Action): void => {
     cancelGateReading?.();
-    cancelGateReading = clock.after(REQUESTS_WINDOW_MS, () => void readRequests());
+    cancelGateReading = clock.after(Math.max(0, servesSinceMs + REQUESTS_WINDOW_MS - clock.now()), () => {
+      if (awaitsRequests(cluster(), servesSinceMs, clock.now())) void readRequests();
+    });
   };
   const refreshPlanFacts = (plans: readonly Plan[]): readonly NodeReading[] => {
     // A unit file may have been edited a moment ago.
@@ -284,7 +286,7 @@ export const createSession = ({
         onAction: (action) => {
           store.dispatch({ kind: 'action', action });
           if (action.outcome === 'failed') tasks.fire(action.plan.target.node, 'failed-action');
-          if (action.outcome !== undefined && rollouts?.running().length) readRequestsForGate();
+          if (action.outcome !== undefined && rollouts?.running().length) readRequestsForGate(action);
           // Otherwise a step that has failed would be recommended until the next read of the file.
           if (action.outcome !== undefined && !isGoodOutcome(action.outcome)) void observeAudit();
         },

@@ -227,6 +227,8 @@ export const actionSchema = z.object({
   startedAtMs: number,
   endedAtMs: optionalNumber,
   outcome: outcomeSchema.optional(),
+  /** Since when the units have been healthy and in service, ms. Later requests show the result of the action. */
+  servesSinceMs: optionalNumber,
   /** The command has returned and left systemd no job, except that of a timer; only the result is still tracked. */
   hasReturned: z.literal(true).optional(),
   /** The action has ended, and nothing was sent to the node. */

@@ -32,6 +32,9 @@ const RECONNECT_MS = 60_000;
 const DETECT_MS = 25_000;
 /** The error that is allowed for when a node's time is converted to our clock, ms. */
 const CLOCK_ERROR_MS = 2000;
+/** How often the clients are polled, and how often the results are looked at, ms. */
+const POLL_EVERY_MS = 1000;
+const CHECK_EVERY_MS = 100;
 const QUOTE_CHARS = 120;
 
 /**
@@ -107,6 +110,7 @@ export const createClientVerifier = (
     const awaitsHealthCheck = ({ isKnownDependant, service, node }: Client): boolean =>
       isKnownDependant && healthStatus(cluster(), service, node, endedMs).outcome !== 'succeeded';
     const startedAtMs = clock.activeMs();
+    let nextPollMs = 0;
     while (!signal.aborted) {
       const waitedMs = clock.activeMs() - startedAtMs;
       const [failure] = clients.flatMap((client) => failureOf(before, cluster(), client) ?? []);
@@ -116,10 +120,13 @@ export const createClientVerifier = (
         waitedMs < DETECT_MS &&
         clients.some((client) => awaitsHealthCheck(client) || hasRecentError(before, cluster(), client));
       if (failure === undefined && !isUndecided) return end;
-      for (const node of new Set(clients.filter(awaitsHealthCheck).map((client) => client.node)))
-        pollNow(node);
-      onProgress('healthy, checking the other services');
-      await pause(1000, signal);
+      if (waitedMs >= nextPollMs) {
+        nextPollMs = waitedMs + POLL_EVERY_MS;
+        for (const node of new Set(clients.filter(awaitsHealthCheck).map((client) => client.node)))
+          pollNow(node);
+        onProgress('healthy, checking the other services');
+      }
+      await pause(CHECK_EVERY_MS, signal);
     }
     return ABANDONED;
   };

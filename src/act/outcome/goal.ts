@@ -19,6 +19,8 @@ export type ActionEnd = {
   readonly isAbandoned?: true;
   /** The names of the servers that the action has not put back into their load balancers. */
   readonly leftDrained?: readonly string[];
+  /** The wall time since which the units have been healthy and in service, ms. Later requests show the result. */
+  readonly servesSinceMs?: number;
 };
 
 export const ABANDONED: ActionEnd = {

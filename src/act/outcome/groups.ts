@@ -155,6 +155,6 @@ export const createGroupVerifier = (options: RunnerOptions, plan: Plan, signal: 
         return undefined;
       },
     );
-    return verifiedEnd === 'cancelled' ? ABANDONED : verifiedEnd;
+    return verifiedEnd === 'cancelled' ? ABANDONED : { ...verifiedEnd, servesSinceMs: clock.now() };
   };
 };

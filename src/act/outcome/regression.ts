@@ -225,7 +225,11 @@ const compareWithBaseline = async (
     // A reload is `unverified` until new workers prove it, and with a large configuration they take a while to appear.
     const awaitsWorkers = end.outcome === 'unverified' && workersOf(mainPid, baseline.inspection).length > 0;
     if (regression === undefined && (!awaitsWorkers || hasTimedOut))
-      return withCaveats(end, before, current, awaitsWorkers);
+      return {
+        ...withCaveats(end, before, current, awaitsWorkers),
+        // A port or a worker that had to be awaited has served nothing yet.
+        ...(previous && { servesSinceMs: options.clock.now() }),
+      };
     if (regression !== undefined && (regression.isConfirmed || hasTimedOut))
       return { outcome: 'not-healthy', message: `${verbs[plan.verb].pastTense}, but ${regression.message}` };
 

@@ -17,7 +17,7 @@ import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
 import type { Service } from '../../model/topology.ts';
 import { isUp } from '../../model/unit-state.ts';
 import type { UnitConnection } from '../../observe/sockets/sockets.ts';
-import { rejectingPool } from '../plan/balancers.ts';
+import { poolMemberships, rejectingPool } from '../plan/balancers.ts';
 import { commandTimeoutMs, type RunnerOptions } from '../run/runner-options.ts';
 import { ABANDONED } from './goal.ts';
 import type { Comparison } from './regression.ts';
@@ -107,6 +107,9 @@ const missingPeersText = (
     : [];
 };
 
+/** A balancer takes a server out after several failed checks, so it does not notice a restart this short, ms. */
+const UNNOTICED_MS = 3000;
+
 const rejectionText = (cluster: Cluster, { id, node }: InstanceState): string | [] => {
   const instance = cluster.instances.get(id);
   const pool = instance && rejectingPool(cluster, instance);
@@ -129,6 +132,8 @@ export const beginRejoinCheck = async (
   const acceptedInstances = instances.filter(
     (one) => isUp(one.unit) && rejectingPool(cluster(), one) === undefined,
   );
+  const isBalanced = instances.some((one) => poolMemberships(cluster(), one).length > 0);
+  const beganMs = clock.now();
   const candidates = membersWithoutRoles(cluster(), instances);
   const firstReading = await readConnections(options, candidates, signal);
   const before = isComplete(firstReading, candidates)
@@ -150,7 +155,10 @@ export const beginRejoinCheck = async (
       const waitedMs = clock.activeMs() - startedAtMs;
       if (missing === undefined) {
         const delay = waitedMs < POLL_MS ? '' : `; back in service ${formatAge(waitedMs)} later`;
-        return { ...success, message: `${success.message}${delay}${gap}` };
+        const wasOutMs = (success.servesSinceMs ?? Infinity) - beganMs;
+        const mayHaveJustRejoined = delay !== '' || (isBalanced && wasOutMs > UNNOTICED_MS);
+        const servesSinceMs = mayHaveJustRejoined ? clock.now() : success.servesSinceMs;
+        return { ...success, servesSinceMs, message: `${success.message}${delay}${gap}` };
       }
       if (waitedMs >= timeoutMs)
         return {

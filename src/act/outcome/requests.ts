@@ -19,7 +19,7 @@ import { ABANDONED, type ActionEnd } from './goal.ts';
 
 /** The longest wait for the access logs after a change, ms. */
 const REQUESTS_WAIT_MS = 30_000;
-const POLL_MS = 200;
+const POLL_MS = 50;
 
 /** The requests of this long after a change show its result, ms. */
 export const REQUESTS_WINDOW_MS = INTERVAL_MS / 2;
@@ -56,14 +56,18 @@ export const worsenedRequestsText = (
 
 /**
  * Whether the access logs do not show yet how requests fare after a change that ended at `sinceMs`: they were not read
- * long enough after it, some requests have just begun to fail, or a failure has paused and may be over.
+ * long enough after it, some requests have just begun to fail, or a failure has paused and may be over. The time
+ * limit counts from `waitsSinceMs`.
  */
-export const awaitsRequests = (cluster: Cluster, sinceMs: number): boolean =>
-  cluster.atMs - sinceMs < REQUESTS_WAIT_MS &&
+export const awaitsRequests = (cluster: Cluster, sinceMs: number, waitsSinceMs = sinceMs): boolean =>
+  cluster.atMs - waitsSinceMs < REQUESTS_WAIT_MS &&
   instanceTraffic(cluster).some(({ atMs, perSecond, failures }) => {
-    const isUndecided = failures.some(({ novelty, lastMs }) =>
-      novelty === 'suspected' ? lastMs > sinceMs : novelty === 'new' && atMs - lastMs > INTERVAL_MS / 2,
-    );
+    const isUndecided = failures.some(({ novelty, lastMs }) => {
+      if (novelty === 'suspected') return lastMs > sinceMs;
+      // The first reading after the change may still count requests that failed during it.
+      const mayBeOld = lastMs > sinceMs && lastMs <= sinceMs + INTERVAL_MS;
+      return novelty === 'new' && (mayBeOld || atMs - lastMs > INTERVAL_MS / 2);
+    });
     return perSecond > 0 && (atMs < sinceMs + REQUESTS_WINDOW_MS || isUndecided);
   });
 
@@ -75,8 +79,9 @@ export const awaitAccessLogs = async (
   onProgress: (message: string) => void,
 ): Promise<void> => {
   const untilMs = clock.activeMs() + REQUESTS_WAIT_MS;
+  const waitsSinceMs = clock.now();
   const isWaiting = (): boolean =>
-    awaitsRequests(cluster(), endedMs) && clock.activeMs() < untilMs && !signal.aborted;
+    awaitsRequests(cluster(), endedMs, waitsSinceMs) && clock.activeMs() < untilMs && !signal.aborted;
   if (!isWaiting()) return;
   onProgress('healthy, waiting for the access logs to show the result');
   const elapsedMs = Math.max(0, clock.now() - endedMs);
@@ -94,19 +99,20 @@ export const createRequestVerifier = (options: RequestOptions, signal: AbortSign
   const before = requestFailuresByService(cluster());
   return async (end: ActionEnd, onProgress: (message: string) => void): Promise<ActionEnd> => {
     if (!isGoodOutcome(end.outcome)) return end;
-    const endedMs = clock.now();
+    const endedMs = end.servesSinceMs ?? clock.now();
     await awaitAccessLogs(options, endedMs, signal, onProgress);
     if (signal.aborted) return ABANDONED;
     // The first reading after the action may still count requests that failed during it.
     const newFailures = worsenedRequestsText(cluster(), before, endedMs + INTERVAL_MS);
     if (newFailures !== undefined)
       return { outcome: 'not-healthy', message: `${end.message}, but ${newFailures}` };
-    if (before.size === 0) return end;
+    if (before.size === 0) return { ...end, servesSinceMs: endedMs };
     const failures = worsenedRequestsText(cluster());
     const isSilent = silentServices(cluster()).some((service) => before.has(service));
     const recoveryText = isSilent ? 'but no request has been logged since' : 'requests no longer fail';
     return {
       ...end,
+      servesSinceMs: endedMs,
       message: `${end.message}; ${failures === undefined ? recoveryText : `but still ${failures}`}`,
     };
   };

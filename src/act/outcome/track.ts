@@ -169,6 +169,13 @@ const finalResult = (
   };
 };
 
+/** Returns the result of a goal that has been kept for long enough. */
+const stableResult = ({ action, goal }: GoalWatch, streak: SuccessStreak, sample: GoalSample) => {
+  const end = goal.conclude(streak.fromMs - action.sentAtMs, sample.observed);
+  const servesSinceMs = action.options.clock.now() - (sample.nowMs - streak.fromMs);
+  return 'outcome' in end ? { ...end, servesSinceMs } : end;
+};
+
 const lostResultText = ({ exitCode, why }: LostResult): string =>
   exitCode ? why : `connection lost (${why})`;
 
@@ -192,8 +199,7 @@ const decide = (watch: GoalWatch, sample: GoalSample): Decision => {
   if (streak !== undefined && goal.stableMs !== undefined) {
     const hasLasted = sample.nowMs - streak.fromMs >= goal.stableMs;
     const isConfirmedByNewPoll = sample.polledAtMs > streak.polledAtMs;
-    if (hasLasted && isConfirmedByNewPoll)
-      return goal.conclude(streak.fromMs - action.sentAtMs, sample.observed);
+    if (hasLasted && isConfirmedByNewPoll) return stableResult(watch, streak, sample);
     if (hasTimedOut) return missedGoal(goal, []);
     action.onProgress('healthy, checking that it stays healthy', 'stable');
     // The confirming poll is requested, because the next regular one may be far off.

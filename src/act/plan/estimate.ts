@@ -16,7 +16,7 @@ const CHECKS_MS = 2000;
 
 type EstimateInput = Pick<
   Plan,
-  'verb' | 'target' | 'units' | 'propagatesTo' | 'starts' | 'expectedMs' | 'isJob'
+  'verb' | 'target' | 'units' | 'propagatesTo' | 'starts' | 'expectedMs' | 'isJob' | 'drains'
 >;
 
 /** Returns how long the slowest of the running units needed for its last start, ms. */
@@ -44,7 +44,9 @@ export const estimateMs = (cluster: Cluster, plan: EstimateInput): number => {
     ? Math.max(onlySystemdCounts ? 0 : expectedMs, lastStartMs(cluster, plan))
     : 0;
   const services = instances.map(({ service }) => service);
+  // Requests are watched while the unit proves that it stays healthy, unless it is drained at that time.
   const awaitsAccessLogs =
+    plan.drains !== undefined &&
     instances.some(({ unit }) => isUp(unit)) &&
     instanceTraffic(cluster).some(({ perSecond }) => perSecond > 0);
   const stableMs = stabilityPeriodMs(cluster.topology, cluster.options, services);

@@ -313,7 +313,7 @@ export const planAction = (request: PlanInput): Plan => {
       manualCommandLine(context.clusterNode ?? { name: target.node }, [command], ssh),
     ),
     expectedMs,
-    estimatedMs: estimateMs(cluster, { verb, target, ...affected, expectedMs, isJob }),
+    estimatedMs: estimateMs(cluster, { verb, target, ...affected, ...draining, expectedMs, isJob }),
     ...forecast, // quorum, users, changes
     refusals: verb === 'undrain' ? [...refusals, ...undrainRefusals(target, draining)] : refusals,
     ...(configTests.length === 0 ? {} : { configTests }),

@@ -266,13 +266,16 @@ const sshObjection = (cluster: Cluster, nextNodes: readonly NodeName[]): string 
   return unreachableNodes.length > 0 ? `waiting for ssh to ${sentenceList(unreachableNodes)}` : undefined;
 };
 
-const accessLogObjection = (cluster: Cluster, sinceMs: number): string | undefined =>
-  awaitsRequests(cluster, sinceMs) ? 'waiting for the access logs to show the result' : undefined;
+const accessLogObjection = (cluster: Cluster, sinceMs: number, waitsSinceMs: number): string | undefined =>
+  awaitsRequests(cluster, sinceMs, waitsSinceMs)
+    ? 'waiting for the access logs to show the result'
+    : undefined;
 
 /**
  * Returns what the gate waits for; undefined if it is open. The gate requires, by polls since `sinceMs`, that every
  * group has its votes, that instances on the `touchedNodes` are healthy if they were before, that replicas have caught
- * up, that no new problem has appeared, that real requests succeed, and that ssh to the `nextNodes` is up.
+ * up, that no new problem has appeared, that the requests since `requestsSinceMs` succeed, and that ssh to the
+ * `nextNodes` is up.
  */
 export const whyGateIsClosed = (
   baseline: Baseline,
@@ -280,6 +283,7 @@ export const whyGateIsClosed = (
   sinceMs: number,
   touchedNodes: ReadonlySet<NodeName>,
   nextNodes: readonly NodeName[],
+  requestsSinceMs = sinceMs,
 ): string | undefined => {
   if (cluster.oldestOutdatedAgeMs !== undefined) return 'waiting for new answers';
   return (
@@ -290,7 +294,7 @@ export const whyGateIsClosed = (
     requestsObjection(baseline, cluster) ??
     newProblemObjection(baseline, cluster) ??
     sshObjection(cluster, nextNodes) ??
-    accessLogObjection(cluster, sinceMs)
+    accessLogObjection(cluster, requestsSinceMs, sinceMs)
   );
 };
 

@@ -110,6 +110,8 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
   let baseline = isFix ? fixBaseline(options.cluster(), plan) : baselineOf(options.cluster());
   /** The wall time at which the last step ended; undefined before that. The gate counts only later polls. */
   let lastEndMs: number | undefined;
+  /** The wall time since which all ended steps have been in service. The gate counts only later requests. */
+  let servesSinceMs = 0;
   /** The targets that have succeeded since the gate was last open. */
   let succeededTargets: readonly ActionTarget[] = [];
   /** A step has failed or was cancelled, and no further step may begin. */
@@ -184,6 +186,7 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
     const stepRequest = requestFor(step, stepNumber, isNonDisruptiveFix);
     const action = await options.runner.execute(step, { ...stepRequest, part });
     lastEndMs = clock.now();
+    servesSinceMs = Math.max(servesSinceMs, action.servesSinceMs ?? lastEndMs);
     if (isGoodOutcome(action.outcome)) {
       succeededTargets = [...succeededTargets, step.target];
       baseline = baselineOf(options.cluster(), baseline, succeededTargets);
@@ -217,8 +220,10 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
       ? { ...baseline, quorums: new Map(), healthy: new Set(), awaitedPrimaries: [] }
       : baseline;
     const nextNodes = duePlans.map(({ target }) => target.node);
+    // `sinceMs` is the earlier one if the wall clock has been set back.
+    const requestsSinceMs = Math.min(servesSinceMs, sinceMs);
     return (
-      whyGateIsClosed(requiredState, cluster, sinceMs, touchedNodes(), nextNodes) ??
+      whyGateIsClosed(requiredState, cluster, sinceMs, touchedNodes(), nextNodes, requestsSinceMs) ??
       (isNonDisruptiveFix ? undefined : unrepairedObjection(cluster, succeededTargets, duePlans))
     );
   };

@@ -98,7 +98,7 @@ export const createDrainer = (
     }
     return hasSucceeded && problems.length > 0
       ? { ...end, outcome: 'not-healthy', message: `${end.message}, but ${sentenceList(problems)}` }
-      : end;
+      : { ...end, servesSinceMs: options.clock.now() };
   };
 
   /** Adds to the action's result what has happened to its servers. */

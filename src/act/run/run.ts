@@ -339,13 +339,14 @@ export const createRunner = (options: RunnerOptions) => {
     const onAbort = (): void => (activeExecutions.has(id) ? cancel(id) : execution.abort.abort());
     if (request.signal?.aborted) onAbort();
     request.signal?.addEventListener('abort', onAbort);
-    const { outcome, message, lastLine } = await run(execution);
+    const { outcome, message, lastLine, servesSinceMs } = await run(execution);
     request.signal?.removeEventListener('abort', onAbort);
     activeExecutions.delete(id);
     update(execution, {
       phase: 'done',
       endedAtMs: clock.now(),
       outcome,
+      ...(servesSinceMs !== undefined && { servesSinceMs }),
       ...(lastLine ? { message: `${message}: ${lastLine}`, storedMessage: message } : { message }),
       ...(!execution.hasSent && { isUnsent: true }),
     });

@@ -204,6 +204,19 @@ describe('after an action', () => {
     expect(Date.now() - endedMs).toBe(2500);
   });
 
+  it('the requests while a unit proves that it stays healthy count for its result', async () => {
+    const cluster = evaluateSiteWith([trafficOn('node02', { atMs: evaluateSiteWith([]).atMs })]);
+    const clock = { ...systemClock, now: () => cluster.atMs };
+    const waitsIfServingFor = async (ms: number): Promise<boolean> => {
+      const controller = new AbortController();
+      const onProgress = () => controller.abort();
+      const end = { outcome: 'succeeded', message: '', servesSinceMs: cluster.atMs - ms } as const;
+      await createRequestVerifier({ cluster: () => cluster, clock }, controller.signal)(end, onProgress);
+      return controller.signal.aborted;
+    };
+    expect([await waitsIfServingFor(1000), await waitsIfServingFor(4000)]).toEqual([true, false]);
+  });
+
   it('request failures that ended before the action finished do not count as a worsening', () => {
     expect(worsenedRequestsText(failing(0.5), new Map(), START_MS)).toBeUndefined();
   });
@@ -219,6 +232,9 @@ describe('after an action', () => {
     expect(isWaiting(beginning)).toBe(true);
     expect(isWaiting(beginning, atMs - 60_000)).toBe(false);
     expect(isWaiting({ failures: [requestFailure({ lastMs: atMs - 5000 })] })).toBe(true);
+    // These failures may be those of the restart itself, or those of a broken release.
+    expect(isWaiting({ failures: [requestFailure({ lastMs: atMs })] }, atMs - 4000)).toBe(true);
+    expect(isWaiting({ failures: [requestFailure({ lastMs: atMs })] }, atMs - 9000)).toBe(false);
   });
 });
 

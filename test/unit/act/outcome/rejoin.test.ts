@@ -36,7 +36,7 @@ const restart = async (before: Partial<World>, after: Partial<World>) => {
   const world: World = { links: [], failedReadings: 0, cluster: smallCluster({ nodes: 3 }), ...before };
   const options = {
     cluster: () => world.cluster,
-    clock: { activeMs: () => Date.now() },
+    clock: { activeMs: () => Date.now(), now: () => Date.now() },
     connections: { connection: (node: string) => ({ node }) },
     listConnections: async ({ node }: { node: string }) => {
       world.failedReadings -= 1;
@@ -94,4 +94,22 @@ it('a restart succeeds only when the load balancer uses the instance again', asy
 it('a failed reading before the restart is not taken for an instance without peers', async () => {
   const advance = await restart({ links: MESH, failedReadings: 1 }, { links: [] });
   expect(await advance(5000)).toContain('0 of its 2 peer connections');
+});
+
+it.each([
+  ['since it became healthy after a short restart', 1000, 1000],
+  ['only from now on after a restart that the load balancer may have noticed', 5000, 9000],
+])('counts the requests of an instance %s', async (_, healthyMs, servesSinceMs) => {
+  const cluster = smallCluster({
+    services: { app: { ports: [{ port: 80, name: 'open' }] }, haproxy: {} },
+    observations: [configuredServers('node02', [poolServer('node01')]), loggedServers('node02', {})],
+  });
+  let nowMs = 0;
+  const clock = { activeMs: () => nowMs, now: () => nowMs };
+  const connections = { connection: () => undefined };
+  const options = { cluster: () => cluster, clock, connections } as unknown as RunnerOptions;
+  const verify = await beginRejoinCheck(options, planOn(cluster, 'restart'), new AbortController().signal);
+  nowMs = healthyMs + 4000;
+  const end = await verify?.({ ...succeeded('recovered'), servesSinceMs: healthyMs }, () => {});
+  expect(end?.servesSinceMs).toBe(servesSinceMs);
 });
