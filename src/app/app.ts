@@ -57,6 +57,8 @@ export type AppOptions = {
   readonly runtimeDir: string;
   /** Asks the operator for the password of sudo; absent when nobody can be asked. */
   readonly promptPassword?: PromptForPassword;
+  /** Returns open connections to the nodes, if there are any, and reports their states from a later turn on. */
+  readonly takeConnections?: (onState: (node: NodeName, state: SshState) => void) => SshPool | undefined;
   /** Called with all observations, after the store has received them. */
   readonly onObserved?: (observations: readonly Observation[]) => void;
   /** Called after each new evaluation, with what was observed, the state before and the state after. */
@@ -180,7 +182,7 @@ export const createApp = (options: AppOptions): App => {
           onState: onConnectionState,
         })
       : undefined;
-  let connections = openConnections(config);
+  let connections = options.takeConnections?.(onConnectionState) ?? openConnections(config);
   /** The journal lines that the facts already contain. Like the facts, they are kept when a new session begins. */
   const seenLines = new Map<NodeName, SeenLines>();
   const seenLinesOn = (node: NodeName): SeenLines => {

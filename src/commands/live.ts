@@ -31,6 +31,32 @@ export const openConnections = (
   context: Pick<CommandContext, 'clock' | 'network'>,
 ): SshPool | undefined => (config.ssh.enabled ? connect(config, context) : undefined);
 
+/** Lets an app take over the connections that discovery has used, so that a command logs in only once. */
+export const createSharedLogins = (context: Pick<CommandContext, 'clock' | 'network'>) => {
+  let connections: SshPool | undefined;
+  let listener: Parameters<typeof connect>[3];
+  return {
+    open: (config: Config): SshPool | undefined => {
+      if (config.ssh.enabled)
+        connections ??= connect(config, context, undefined, (...change) => listener?.(...change));
+      return connections;
+    },
+    /** Passes on the connections, if any are open. Their new owner closes them. */
+    handOver: ((onState) => {
+      const pool = connections;
+      connections = undefined;
+      listener = onState;
+      queueMicrotask(() => {
+        for (const [node, state] of pool?.states() ?? []) onState(node, state);
+      });
+      return pool;
+    }) satisfies AppOptions['takeConnections'],
+    close: async (): Promise<void> => connections?.close(),
+  };
+};
+
+export type SharedLogins = ReturnType<typeof createSharedLogins>;
+
 /** Tests set this variable so that load from other tests on the same machine does not slow down the polling. */
 export const ignoresConsoleLoad = (env: CommandContext['env']): boolean =>
   env.PLASMATOP_TEST_NO_STRETCH === '1';
@@ -40,7 +66,7 @@ export const ignoresConsoleLoad = (env: CommandContext['env']): boolean =>
  * mode, because there may be no operator to answer prompts.
  */
 export const withApp = async <Result>(
-  options: Pick<AppOptions, 'config' | 'promptPassword' | 'onObserved' | 'onMoment'>,
+  options: Pick<AppOptions, 'config' | 'promptPassword' | 'takeConnections' | 'onObserved' | 'onMoment'>,
   { clock, random, network, env }: CommandContext,
   work: (app: App) => Promise<Result>,
 ): Promise<Result> => {

@@ -10,7 +10,7 @@ import { formatProblems } from '../model/config-problem.ts';
 import { sshFailureOf } from '../model/lookup.ts';
 import type { SshPool } from '../observe/ssh/pool.ts';
 import { type CommandContext, clusterFlagsOf, exitCode, Refusal, refusal, wrongConfig } from './command.ts';
-import { openConnections } from './live.ts';
+import { openConnections, type SharedLogins } from './live.ts';
 
 /** The folder that sd_booted(3) looks for. */
 const BOOTED_BY_SYSTEMD = '/run/systemd/system';
@@ -76,17 +76,22 @@ const noServicesText = (connections: SshPool | undefined): string => {
 
 /**
  * Reads the configuration, and discovers the services if needed. If none is found, prints why and retries until
- * `giveUp` is aborted (by default, at once) or all logins fail permanently. The topology is then empty.
+ * `giveUp` is aborted (by default, at once) or all logins fail permanently. The topology is then empty. The
+ * caller closes its `logins`.
  */
 export const loadOrDiscoverConfig = async (
   context: CommandContext,
   giveUp = AbortSignal.abort(),
+  logins?: SharedLogins,
 ): Promise<Config> => {
   const fileConfig = readConfig(context);
   if (!fileConfig.needsDiscovery) return fileConfig;
-  const { RETRY_MS, discoverQuickly } = await import('./discover/find-services.ts');
-  const connections = openConnections(fileConfig, context);
+  const connections = logins ? logins.open(fileConfig) : openConnections(fileConfig, context);
   try {
+    const { recallDiscovery } = await import('../discovery/last-result.ts');
+    const known = await recallDiscovery(fileConfig, context, { connections, signal: context.stopped }, 'any');
+    if (known !== undefined) return readConfig(context, known);
+    const { RETRY_MS, discoverQuickly } = await import('./discover/find-services.ts');
     let config = readConfig(context, await discoverQuickly(fileConfig, connections, context));
     const firstErrorText = noServicesText(connections);
     if (hasNoServices(config)) context.stderr.write(firstErrorText);
@@ -101,7 +106,7 @@ export const loadOrDiscoverConfig = async (
     }
     return config;
   } finally {
-    await connections?.close();
+    if (logins === undefined) await connections?.close();
   }
 };
 
@@ -109,8 +114,9 @@ export const loadOrDiscoverConfig = async (
 export const loadConfigWithServices = async (
   context: CommandContext,
   giveUp?: AbortSignal,
+  logins?: SharedLogins,
 ): Promise<Config> => {
-  const config = await loadOrDiscoverConfig(context, giveUp);
+  const config = await loadOrDiscoverConfig(context, giveUp, logins);
   // The message is empty because a failed discovery has already printed its reason.
   if (hasNoServices(config)) throw new Refusal('', exitCode.config);
   return config;

@@ -19,7 +19,7 @@ import {
   text,
   wholeNumber,
 } from '../command-line/flags.ts';
-import { withApp } from '../live.ts';
+import { createSharedLogins, type SharedLogins, withApp } from '../live.ts';
 import { loadConfigWithServices } from '../load-config.ts';
 import { canPrompt, readHidden } from '../prompt.ts';
 import { readTargets } from '../targets.ts';
@@ -90,11 +90,16 @@ export const chooseBatch = (
 const STDERR_FD = 2;
 
 /** Validates the flags, targets and policy, and then plans and runs the action. Resolves with the exit code. */
-const runAction = async (verb: Verb, targetArgs: readonly string[], context: Context): Promise<number> => {
+const validateAndRun = async (
+  verb: Verb,
+  targetArgs: readonly string[],
+  context: Context,
+  logins: SharedLogins,
+): Promise<number> => {
   const { node = [], reason, timeout: timeoutMs, 'dry-run': isDryRun = false, yes, confirm } = context.flags;
   if (timeoutMs === 0)
     throw refusal('--timeout must be greater than 0', 'Leave out --timeout, or write 90s.');
-  const config = await loadConfigWithServices(context);
+  const config = await loadConfigWithServices(context, undefined, logins);
   const selection = readTargets(verb, targetArgs, node, config);
   const steps = selection.targets.filter(({ kind }) => kind === 'step');
   if (verb === 'restart' && steps.length > 0 && steps.length < selection.targets.length)
@@ -117,7 +122,13 @@ const runAction = async (verb: Verb, targetArgs: readonly string[], context: Con
   const { planAndRun } = await import('./plan-and-run.ts');
   const request = { ...selection, verb, batch, reason, timeoutMs, isDryRun, yes, confirm };
   const promptPassword = canPrompt(context) ? (prompt: string) => readHidden(prompt, STDERR_FD) : undefined;
-  return withApp({ config, promptPassword }, context, (app) => planAndRun(app, request, context));
+  const options = { config, promptPassword, takeConnections: logins.handOver };
+  return withApp(options, context, (app) => planAndRun(app, request, context));
+};
+
+const runAction = (verb: Verb, targetArgs: readonly string[], context: Context): Promise<number> => {
+  const logins = createSharedLogins(context);
+  return validateAndRun(verb, targetArgs, context, logins).finally(logins.close);
 };
 
 const targetsSection = (kinds: readonly ActionTarget['kind'][]): HelpSection => ({

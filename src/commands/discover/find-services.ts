@@ -15,6 +15,7 @@ import type { Config } from '../../config/types.ts';
 import { discover, hasUnits } from '../../discovery/discover.ts';
 import type { DiscoveryResult } from '../../discovery/discovery-result.ts';
 import type { DiscoverOptions } from '../../discovery/discovery-state.ts';
+import { forgetLastDiscovery, prepareToSave } from '../../discovery/last-result.ts';
 import { syncDiscoveryMemory } from '../../discovery/memory-file.ts';
 import { skipRejected } from '../../discovery/rejections.ts';
 import { isSettled } from '../../discovery/settling.ts';
@@ -42,7 +43,7 @@ import { openConnections, untilState } from '../live.ts';
 
 /** The time between two searches that found nothing. */
 export const RETRY_MS = 5000;
-const SNAPSHOT_WAIT_MS = 500;
+const SNAPSHOT_WAIT_MS = 1000;
 /** Each result that is shown restarts all readings. Where every unit runs, the ports get this long to be probed first. */
 const PROBING_WAIT_MS = 2500;
 /** The search for dependencies waits this long for the first verdict, which it would delay. */
@@ -118,6 +119,7 @@ const mergeWithEarlierRuns = (
   context: CommandContext,
 ): DiscoveryResult => {
   saveClusterIdentity(config);
+  forgetLastDiscovery(context, config.inventory.id);
   const runs = new Map(readServiceHistory(config).map(({ name, lastRuns }) => [name, lastRuns]));
   const ignoredUnits = unitSet(config.ignoredUnits);
   const wasRunning: DiscoveryResult['wasRunning'] = ({ name, unit }, node) =>
@@ -155,8 +157,9 @@ const runsPlasmaCloud = (result: DiscoveryResult, isComplete = true): boolean =>
   hasUnits(result, new Set(builtinTopology().services.map(({ unit }) => unit)), isComplete);
 
 /**
- * Discovers the services for a one-off command. The first complete result is offered to `isEnough`, which can end the
- * search early. Resolves with `EMPTY_DISCOVERY` if no node answers, and with undefined if the built-in topology fits.
+ * Discovers the services for a one-off command, and saves them for the next. The first complete result, which may still
+ * lack dependencies, is offered to `isEnough`. If that accepts it, the search goes on only to be saved. Resolves with `EMPTY_DISCOVERY` if no node answers, and with undefined if
+ * the built-in topology fits.
  */
 export const discoverQuickly = async (
   config: Config,
@@ -165,19 +168,22 @@ export const discoverQuickly = async (
   isEnough?: (result: DiscoveredTopology) => Promise<boolean>,
 ): Promise<DiscoveredTopology | undefined> => {
   let lastResult: DiscoveryResult | undefined;
-  let tryEarlyEnd = isEnough;
+  let offer = isEnough;
   const cluster = { config: () => config, connections };
+  const { canSave, save } = prepareToSave(config, context, { connections, signal: context.stopped });
   for await (const result of findServices(cluster, { rounds: ROUNDS.command }, context)) {
     if (runsPlasmaCloud(result, lastResult !== undefined)) return undefined;
     lastResult = result;
     const isIncomplete = result.silent.length > 0 || result.nodes.some(({ hidesSockets }) => hidesSockets);
     if (isIncomplete || result.draft.services.length === 0 || hasUnprobedServices(result)) continue;
-    if (await tryEarlyEnd?.(toDiscoveredTopology(mergeWithEarlierRuns(result, config, context)))) break;
-    tryEarlyEnd = undefined;
+    const isAccepted = offer?.(toDiscoveredTopology(mergeWithEarlierRuns(result, config, context)));
+    offer = undefined;
+    if (isAccepted && !(await canSave(result)) && (await isAccepted)) break;
   }
-  return lastResult === undefined
-    ? EMPTY_DISCOVERY
-    : toDiscoveredTopology(mergeWithEarlierRuns(lastResult, config, context));
+  if (lastResult === undefined) return EMPTY_DISCOVERY;
+  const discovered = toDiscoveredTopology(mergeWithEarlierRuns(lastResult, config, context));
+  if (!context.stopped.aborted && !hasUnprobedServices(lastResult)) await save(lastResult, discovered);
+  return discovered;
 };
 
 /** For a console that has opened with `EMPTY_DISCOVERY`: shows the services as they are found. */
@@ -200,7 +206,9 @@ export const discoverInBackground = (load: ConfigLoader, context: CommandContext
   let awaitsFirstVerdict = true;
   /** Lets the console read the services that it has just been given, because discovery keeps this thread busy. */
   const yieldToReadings = async ({ store }: App, result: DiscoveryResult): Promise<void> => {
-    const hasSnapshots = ({ facts }: AppState) => result.nodes.every(({ node }) => facts.units.has(node));
+    // The snapshots from before the first result have no units.
+    const hasSnapshots = ({ facts }: AppState) =>
+      result.nodes.every(({ node }) => (facts.units.get(node)?.units.length ?? 0) > 0);
     await untilState(store, hasSnapshots, SNAPSHOT_WAIT_MS, context);
     if (!awaitsFirstVerdict || hasUnprobedServices(result)) return;
     awaitsFirstVerdict = false;

@@ -13,29 +13,51 @@ import { readConfig } from '../load-config.ts';
 import { statusJson } from './json.ts';
 import { statusText, VERDICT_EXITS } from './text.ts';
 
+type Poll = (config: Config, options?: Partial<PollOnceOptions>) => Promise<Cluster>;
+
+/** Polls these services. Gives up at the first problem, and then resolves with undefined. */
+const pollIfHealthy = async (
+  discovered: DiscoveredTopology,
+  context: CommandContext,
+  poll: Poll,
+): Promise<Cluster | undefined> => {
+  const problemController = new AbortController();
+  const stopped = AbortSignal.any([context.stopped, problemController.signal]);
+  const onProblem = () => problemController.abort();
+  const cluster = await poll(readConfig(context, discovered), { stopped, onProblem });
+  const isHealthy = !stopped.aborted && cluster.headline.verdict === 'ok' && cluster.causes.length === 0;
+  return isHealthy ? cluster : undefined;
+};
+
 /**
  * Discovers and polls nodes that have no topology. Dependencies take longest to discover and matter only during a
- * fault, so an early poll runs without them. Its result is used only if the cluster is healthy.
+ * fault, so an early poll runs without them, or with those of the last run. Its result is used only if the cluster is
+ * healthy.
  */
 const discoverAndPoll = async (
   fileConfig: Config,
   connections: SshPool | undefined,
   context: CommandContext,
-  poll: (config: Config, options?: Partial<PollOnceOptions>) => Promise<Cluster>,
+  poll: Poll,
 ): Promise<Cluster> => {
+  const { recallDiscovery } = await import('../../discovery/last-result.ts');
+  const [known] = await Promise.all([
+    recallDiscovery(fileConfig, context, { connections, signal: context.stopped }, 'health-only'),
+    // The checks load while ssh logs in.
+    import('../../observe/checks/prober.ts'),
+  ]);
+  const knownCluster = known && (await pollIfHealthy(known, context, poll));
+  if (knownCluster) return knownCluster;
   const { discoverQuickly } = await import('../discover/find-services.ts');
-  let earlyResult: Cluster | undefined;
-  const isHealthy = async (discovered: DiscoveredTopology): Promise<boolean> => {
-    const problemController = new AbortController();
-    const stopped = AbortSignal.any([context.stopped, problemController.signal]);
-    const onProblem = () => problemController.abort();
-    const cluster = await poll(readConfig(context, discovered), { stopped, onProblem });
-    if (!stopped.aborted && cluster.headline.verdict === 'ok' && cluster.causes.length === 0)
-      earlyResult = cluster;
-    return earlyResult !== undefined;
+  let earlyPoll: Promise<Cluster | undefined> | undefined;
+  const isHealthy = async (services: DiscoveredTopology): Promise<boolean> => {
+    // If this poll throws, so does the last one.
+    earlyPoll = pollIfHealthy(services, context, poll).catch(() => undefined);
+    return (await earlyPoll) !== undefined;
   };
-  const discovered = await discoverQuickly(fileConfig, connections, context, isHealthy);
-  return earlyResult ?? poll(readConfig(context, discovered));
+  // With known services, the early poll has already found a problem.
+  const discovered = await discoverQuickly(fileConfig, connections, context, known ? undefined : isHealthy);
+  return (await earlyPoll) ?? poll(readConfig(context, discovered));
 };
 
 export const command = defineCommand({

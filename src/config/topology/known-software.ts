@@ -271,7 +271,7 @@ export const loadCustomSoftware = (folders: readonly string[]): readonly Problem
 export const baseName = (unit: string): string => unit.replace(/(?:@.{0,255})?\.[a-z]+$/u, '');
 
 /** All descriptions. Those of the operator come first, and so take precedence. */
-const allSoftware = (): readonly KnownSoftware[] =>
+export const allSoftware = (): readonly KnownSoftware[] =>
   customSoftware.length === 0 ? shippedSoftware() : [...customSoftware, ...shippedSoftware()];
 
 /** The part of the operating system that runs as this unit. */

@@ -1,0 +1,203 @@
+/**
+ * Lets a single command skip discovery if the nodes have not changed since the last one. The result is saved with a
+ * fingerprint of each node, which changes with a boot, a daemon-reload, each start, stop or reload of a service, each
+ * listening TCP port and each edit of a web server's sites.
+ */
+
+import { hash } from 'node:crypto';
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { deserialize, serialize } from 'node:v8';
+import { type Environment, statePath } from '../config/paths.ts';
+import { ONLY_SELF_AND_ROOT, readSafeText, saveState } from '../config/safe-file.ts';
+import { allSoftware, knownSoftware } from '../config/topology/known-software.ts';
+import type { Config } from '../config/types.ts';
+import type { Clock } from '../lib/clock.ts';
+import { SHORT_BYTES, tryRead } from '../lib/try-read.ts';
+import { pick } from '../model/collections.ts';
+import { DOCKER_UNITS } from '../model/containers.ts';
+import type { NodeName } from '../model/inventory.ts';
+import { isJsonObject, parseJson } from '../model/json.ts';
+import { type NodeShell, shellOn } from '../observe/collect/shell.ts';
+import { parseSocketTable } from '../observe/sockets/sockets.ts';
+import type { SshPool } from '../observe/ssh/pool.ts';
+import { waitAtMost } from '../observe/ssh/wait.ts';
+import { blocksIn } from '../observe/systemd/properties.ts';
+import { withContainers } from './containers.ts';
+import type { DiscoveryResult } from './discovery-result.ts';
+import type { FoundUnit } from './found-unit.ts';
+import { OPEN_PORTS, parseUserUnits, placeholderUnit, userUnitsLine } from './node-queries.ts';
+import { withConfigurations } from './server-configuration.ts';
+import { isSettled } from './settling.ts';
+import type { DiscoveredTopology } from './to-topology.ts';
+
+declare const PLASMATOP_VERSION: string | undefined;
+
+/**
+ * How old a result may be, ms. The fingerprint misses new connections between services, and members that change their
+ * group. These do not matter for the verdict "healthy", but the explanation of a fault and the guard rely on them.
+ */
+const MAX_AGE_MS = { 'health-only': 24 * 3_600_000, any: 300_000 };
+/** A node that answers this much later than another may be lost, and must not delay discovery, ms. */
+const OTHER_NODES_MS = 1500;
+const MAX_KIB = 16 * 1024;
+/** The timeout of a command, including the login. A node that is slower goes through discovery. */
+const TIMEOUT_MS = 5000;
+
+const FINGERPRINT_PARTS = {
+  // systemd has this time of its last daemon-reload from version 250 on.
+  reload: [['systemctl', 'show', '-p', 'UnitsLoadTimestampMonotonic']],
+  // Without `--all`, the pattern matches only the units that run or have failed.
+  units: [['systemctl', 'show', '-p', 'Id,ActiveState,StateChangeTimestampMonotonic', '--', '*.service']],
+  ports: [OPEN_PORTS],
+};
+/** The units that each login starts. */
+const LOGIN_UNIT = /^Id=user(?:-runtime-dir)?@/u;
+
+type SavedNode = {
+  readonly name: NodeName;
+  readonly state: string;
+  /** The units that discovery looks into, and a digest of what it has found there. */
+  readonly servers: readonly Pick<FoundUnit, 'unit' | 'program' | 'load' | 'active'>[];
+  readonly contents: string;
+};
+
+type Saved = DiscoveredTopology & { readonly savedMs: number; readonly fingerprints: readonly SavedNode[] };
+
+type Context = Environment & { readonly clock: Clock };
+type Nodes = { readonly connections: SshPool | undefined; readonly signal: AbortSignal };
+
+const toJson = (value: unknown): string =>
+  JSON.stringify(value, (_, inner) => (inner instanceof Map || inner instanceof Set ? [...inner] : inner));
+
+const digestOf = (value: unknown): string => hash('sha256', toJson(value));
+
+const fileOf = (environment: Environment, clusterId = ''): string =>
+  join(statePath(environment, 'clusters'), `${clusterId}.last`);
+
+/** A digest of the saved data, and of everything on this host that discovery depends on. */
+const sealOf = (data: string, config: Config): string =>
+  digestOf([
+    data,
+    config.inventory.nodes.map((node) => pick(node, 'name', 'address', 'ssh', 'sshOptions', 'via')),
+    pick(config, 'ignoredUnits', 'tls', 'credentials', 'ssh'),
+    allSoftware(),
+    typeof PLASMATOP_VERSION === 'string' && PLASMATOP_VERSION,
+  ]);
+
+const writeSaved = (config: Config, environment: Environment, saved: Saved): void => {
+  const data = serialize(saved).toString('base64');
+  saveState(fileOf(environment, config.inventory.id), { seal: sealOf(data, config), data });
+};
+
+/** A matching seal shows that this version has written the data, which therefore needs no validation. */
+const readSaved = (config: Config, environment: Environment): Saved | undefined => {
+  // The checks may run commands, so no other account may be able to change the file.
+  const content = readSafeText(fileOf(environment, config.inventory.id), ONLY_SELF_AND_ROOT, MAX_KIB);
+  const json = 'text' in content ? parseJson(content.text) : undefined;
+  const { seal, data } = isJsonObject(json) ? json : {};
+  if (typeof data !== 'string' || seal !== sealOf(data, config)) return undefined;
+  const saved = tryRead((): Saved => deserialize(Buffer.from(data, 'base64')));
+  return saved.ok ? saved.value : undefined;
+};
+
+const shellOf = ({ connections, signal }: Nodes, node: NodeName): NodeShell | undefined => {
+  const connection = connections?.connection(node);
+  return connection && shellOn(connection, { signal, timeoutMs: TIMEOUT_MS, isShared: true });
+};
+
+/** A digest of a node's units and ports. Undefined if the node does not answer, or if it could miss a change. */
+const readState = async (nodes: Nodes, node: NodeName): Promise<string | undefined> => {
+  const shell = shellOf(nodes, node);
+  if (shell === undefined) return undefined;
+  const { status, parts } = await shell.parts(FINGERPRINT_PARTS);
+  if (status !== 'complete' || !parts.reload.join().includes('=') || parts.units.length === 0)
+    return undefined;
+  const userUnits = await shell.run(userUnitsLine);
+  if (!userUnits.ok || userUnits.truncated) return undefined;
+  const parsed = tryRead(() => parseUserUnits(userUnits.stdout), userUnits.stdout.length > SHORT_BYTES);
+  if (!parsed.ok || parsed.value.length > 0) return undefined;
+  const units = blocksIn(parts.units).filter((block) => !block.some((line) => LOGIN_UNIT.test(line)));
+  const ports = parseSocketTable(parts.ports).map(({ local }) => toJson(local));
+  return digestOf([parts.reload, units.map(String).toSorted(), ports.toSorted()]);
+};
+
+/** Whether discovery reads more of the unit than systemd knows: its sites, or its containers. */
+const hasContents = ({ unit, program }: FoundUnit): boolean =>
+  DOCKER_UNITS.includes(unit) || knownSoftware(unit, program)?.configuration !== undefined;
+
+const contentsOf = (servers: readonly FoundUnit[]): string =>
+  digestOf(servers.map((server) => pick(server, 'configuration', 'isUsableDocker')));
+
+const isNodeUnchanged = async (nodes: Nodes, saved: SavedNode): Promise<boolean> => {
+  const shell = shellOf(nodes, saved.name);
+  if (shell === undefined || (await readState(nodes, saved.name)) !== saved.state) return false;
+  const servers = saved.servers.flatMap((server) => {
+    const placeholder = placeholderUnit(server.unit, '');
+    return placeholder ? { ...placeholder, ...server } : [];
+  });
+  return contentsOf(await withConfigurations(shell, await withContainers(shell, servers))) === saved.contents;
+};
+
+const areNodesUnchanged = async (
+  nodes: Nodes,
+  saved: readonly SavedNode[],
+  clock: Clock,
+): Promise<boolean> => {
+  const results = saved.map((node) => isNodeUnchanged(nodes, node).catch(() => false));
+  if (!(await Promise.race(results))) return false;
+  const all = await waitAtMost(Promise.all(results), OTHER_NODES_MS, nodes.signal, clock);
+  return all.kind === 'value' && !all.value.includes(false);
+};
+
+/**
+ * Resolves with the result of the last discovery; with undefined if it is missing, invalid, too old for its `use`, or if
+ * the settings or the nodes have changed since. Never rejects.
+ */
+export const recallDiscovery = async (
+  config: Config,
+  context: Context,
+  nodes: Nodes,
+  use: keyof typeof MAX_AGE_MS,
+): Promise<DiscoveredTopology | undefined> => {
+  const saved = readSaved(config, context);
+  const ageMs = context.clock.now() - (saved?.savedMs ?? 0);
+  if (saved === undefined || ageMs < 0 || ageMs > MAX_AGE_MS[use]) return undefined;
+  const isCurrent = await areNodesUnchanged(nodes, saved.fingerprints, context.clock);
+  return isCurrent ? pick(saved, 'topology', 'nodes') : undefined;
+};
+
+/** Begins to take the fingerprints, which must not be newer than what discovery reads. */
+export const prepareToSave = (config: Config, context: Context, nodes: Nodes) => {
+  const states = new Map(
+    config.inventory.nodes.map(({ name }) => [name, readState(nodes, name).catch(() => undefined)]),
+  );
+  /** Undefined if the cluster has a fault, or has containers or user units, which change without a trace in systemd. */
+  const fingerprintsOf = async (result: DiscoveryResult): Promise<readonly SavedNode[] | undefined> => {
+    const mayChangeUnseen = result.nodes.some(
+      ({ units, hidesSockets }) => hidesSockets || units.some(({ isUsableDocker }) => isUsableDocker),
+    );
+    if (!isSettled(result) || mayChangeUnseen || result.nodes.length < states.size) return undefined;
+    const fingerprints: SavedNode[] = [];
+    for (const { node: name, units } of result.nodes) {
+      const state = await states.get(name);
+      if (state === undefined) return undefined;
+      const servers = units.filter(hasContents);
+      const names = servers.map((server) => pick(server, 'unit', 'program', 'load', 'active'));
+      fingerprints.push({ name, state, servers: names, contents: contentsOf(servers) });
+    }
+    return fingerprints;
+  };
+  return {
+    canSave: async (result: DiscoveryResult) => (await fingerprintsOf(result)) !== undefined,
+    save: async (result: DiscoveryResult, discovered: DiscoveredTopology): Promise<void> => {
+      const fingerprints = await fingerprintsOf(result);
+      if (fingerprints !== undefined)
+        writeSaved(config, context, { ...discovered, savedMs: context.clock.now(), fingerprints });
+    },
+  };
+};
+
+/** Removes the saved result, because a later discovery may have seen more. Never throws. */
+export const forgetLastDiscovery = (environment: Environment, clusterId?: string): void =>
+  void tryRead(() => rmSync(fileOf(environment, clusterId), { force: true }));
