@@ -34,6 +34,12 @@ const RETRIES = 3;
 /** The shortest time between two runs of a fault collector that a daemon-reload or `repeatsWhile` repeats. */
 const COLLECTOR_COOLDOWN_MS = 15_000;
 
+/** For how long the result of a costly collector also serves for the further effects of a cause, ms. */
+const COSTLY_RESULT_MS = 60_000;
+
+/** For this long after a new cause, the evidence that it has called for is drawn at once, ms. */
+const NEW_CAUSE_MS = 5000;
+
 /** These triggers query all nodes, so they share a queue. A confirmation queries few nodes, and bypasses it. */
 const VIEW_TRIGGERS: readonly Trigger[] = ['events', 'units-view', 'past'];
 
@@ -102,13 +108,26 @@ export const collectorTasks = ({
   /** The nodes whose pending collectors wait for the evaluation of their first snapshot. */
   const nodesAwaitingSnapshot = new Set<NodeName>();
   let knownFaultKeys: ReadonlySet<string> = new Set();
+  /** When a cause was last new, or a first fault appeared; monotonic ms. */
+  let newCauseMs = -Infinity;
+  /** Whether somebody waits for the result of a run: its callers, or an operator who has just seen a new cause. */
+  const isAwaited = (callers: readonly WaitingCaller[], pending: CollectorState['pending']): boolean =>
+    callers.length > 0 || (pending !== undefined && clock.monotonic() - newCauseMs < NEW_CAUSE_MS);
+  /** Whether the collector has run since then. Further faults are most likely effects of that cause. */
+  const coversCause = ({ hasResult, lastRunMs }: CollectorState): boolean =>
+    hasResult === true && lastRunMs >= newCauseMs;
 
-  /** Marks a run as pending. It is due when its cooldown ends, if it has one, and otherwise at once (-Infinity). */
+  /** When a run for this trigger is due: when its cooldown ends, if it has one, and otherwise at once (-Infinity). */
+  const dueMsOf = (collector: CollectorState, trigger: Trigger): number => {
+    const isCostlyFault = trigger === 'fault' && collector.isCostly === true;
+    if (isCostlyFault && coversCause(collector)) return collector.lastRunMs + COSTLY_RESULT_MS;
+    return trigger === 'reload' || isCostlyFault ? collector.lastRunMs + COLLECTOR_COOLDOWN_MS : -Infinity;
+  };
+  /** Marks a run as pending, unless one is pending already and due no later. */
   const scheduleRun = (collector: CollectorState, trigger: Trigger): void => {
+    const dueMs = dueMsOf(collector, trigger);
     const replacesPendingRun = (trigger === 'fault' && !collector.isCostly) || trigger === 'events';
-    if (collector.pending && !replacesPendingRun) return;
-    const hasCooldown = trigger === 'reload' || (trigger === 'fault' && collector.isCostly === true);
-    const dueMs = hasCooldown ? collector.lastRunMs + COLLECTOR_COOLDOWN_MS : -Infinity;
+    if (collector.pending && collector.pending.dueMs <= dueMs && !replacesPendingRun) return;
     collector.pending = { trigger, dueMs, retries: RETRIES };
   };
   /** Starts the node's pending runs that are due, or defers them until its first snapshot is in the facts. */
@@ -147,13 +166,14 @@ export const collectorTasks = ({
     'response' in observation &&
     isDeepStrictEqual(cluster().facts[observation.kind].get(observation.node), observation.response);
   /** Passes the observation on, unless the facts hold it and no different one is still on its way to them. */
-  const report = (collector: CollectorState, observation: Observation, wasRequested: boolean): void => {
+  const report = (collector: CollectorState, observation: Observation, isUrgent: boolean): void => {
     trace({ kind: 'collected', observation });
     if (isInFacts(observation) && isInFacts(collector.lastObservation ?? observation)) return;
     collector.lastObservation = observation;
-    // During a fault, most readings differ a little from the last, and the clock ticks every second anyway.
-    const isUpdate = cluster().headline.verdict !== 'ok' && !wasRequested && !isFirstOfKind(observation);
-    const isRoutine = isUpdate || collector.isRoutine?.(observation) === true;
+    // During a fault, most readings differ a little from the last, and the next tick of the clock is near.
+    const isUpdate = cluster().headline.verdict !== 'ok' && !isUrgent;
+    const isRoutine =
+      !isFirstOfKind(observation) && (isUpdate || collector.isRoutine?.(observation) === true);
     observe(observation, isRoutine && !isActionWaiting?.());
   };
   const isFirstOfKind = (result: Collected | undefined): boolean =>
@@ -183,7 +203,7 @@ export const collectorTasks = ({
     if (!isDeepStrictEqual(spots, cluster().facts.blindSpots.get(node.name) ?? []))
       observe({ kind: 'blindSpots', node: node.name, response: spots }, !isActionWaiting?.());
     if (result?.kind === 'view') for (const caller of callers) caller.data = result.data;
-    else if (result) report(collector, result, requesters.length > 0);
+    else if (result) report(collector, result, isAwaited(callers, pending));
     collector.hasResult = result !== undefined;
     return collector.hasResult;
   };
@@ -231,6 +251,8 @@ export const collectorTasks = ({
       const currentCluster = cluster();
       const faults = [...currentCluster.causes, ...currentCluster.warnings];
       const newFaults = faults.filter((cause) => !knownFaultKeys.has(faultKey(cause)));
+      if (newFaults.some(({ role }) => role === 'cause' || knownFaultKeys.size === 0))
+        newCauseMs = clock.monotonic();
       knownFaultKeys = new Set(faults.map(faultKey));
       for (const node of nodesToDiagnose(newFaults, currentCluster)) fire(node, 'fault');
       for (const node of nodesAwaitingSnapshot) {

@@ -92,7 +92,7 @@ export const pollVersions = (app: App, clock: Clock): (() => void) => {
   // The store's clock ticks every few seconds. Reading waits for the first verdict and for the end of a boot.
   const unsubscribe = store.subscribe((state, before) => {
     const isNewSecond = Math.floor(state.nowMs / 1000) !== Math.floor(before.nowMs / 1000);
-    if (isNewSecond && !isReading && !['unknown', 'starting'].includes(state.cluster.verdict))
+    if (isNewSecond && !isReading && !['unknown', 'starting'].includes(state.cluster.headline.verdict))
       void readAll(state);
   });
   return () => {

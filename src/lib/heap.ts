@@ -17,7 +17,7 @@ type Limits = {
 };
 
 const LIMITS = {
-  small: { youngBytes: 8 * MB, growthPercent: 25, isParallel: false },
+  small: { youngBytes: 32 * MB, growthPercent: 60, isParallel: false },
   // The collections of a large heap are slow enough to delay keys.
   large: { youngBytes: 64 * MB, growthPercent: 60, isParallel: true },
 } satisfies Record<string, Limits>;

@@ -66,7 +66,7 @@ export const nodesAtFullRate = (state: AppState, before: AppState): readonly Nod
 };
 
 /** The shortest time between two evaluations for new log lines, ms. A busy service logs several lines a second. */
-const LOG_INTERVAL_MS = { healthy: 5000, otherwise: 1000 };
+const LOG_INTERVAL_MS = { healthy: 5000, otherwise: 2000 };
 
 /** How often the lines of the journal feeds are added to the facts, ms. The search for errors gets them at once. */
 export const logIntervalMs = (state: AppState): number => {

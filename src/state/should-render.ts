@@ -9,8 +9,10 @@ import type { StateStore } from './store.ts';
 
 /** A healthy cluster that does not change is rendered at this interval. */
 const IDLE_RENDER_MS = 10_000;
-/** A cluster without new observations is evaluated at this interval. */
-const IDLE_EVALUATION_MS = 5000;
+/** A cluster without news is evaluated at these intervals: while it changes, during a recent fault, and otherwise. */
+const EVALUATION_MS = { changing: 1000, fault: 2000, steady: 5000 };
+/** A cluster counts as changing for this long after an event, ms. */
+const CHANGING_MS = 4000;
 
 const isSamePeriod = (oneMs: number, otherMs: number, periodMs: number): boolean =>
   Math.floor(oneMs / periodMs) === Math.floor(otherMs / periodMs);
@@ -39,18 +41,25 @@ const isSteady = (state: AppState): boolean =>
   state.cluster.headline.verdict === 'ok' ||
   (unchangedForMs(state) >= RECENT_MS && !hasTransition(state.cluster));
 
-/** True if a main view of a steady cluster is open, and no action runs. */
-const isIdle = (state: AppState): boolean =>
-  state.ui.stack.length === 1 &&
-  state.pausedData === undefined &&
-  openRollouts(state).length === 0 &&
-  isSteady(state);
+/** True if a main view is open, and no action runs. */
+const isOnlyWatching = (state: AppState): boolean =>
+  state.ui.stack.length === 1 && state.pausedData === undefined && openRollouts(state).length === 0;
+
+const isIdle = (state: AppState): boolean => isOnlyWatching(state) && isSteady(state);
+
+/** How often the cluster is evaluated while only routine observations arrive, ms; 0 for every tick. */
+const evaluationIntervalMs = (state: AppState): number => {
+  if (!isOnlyWatching(state) || (state.ui.dialog ?? state.ui.notice) !== undefined) return 0;
+  if (isSteady(state)) return EVALUATION_MS.steady;
+  const isChanging = unchangedForMs(state) < CHANGING_MS || hasTransition(state.cluster);
+  return isChanging ? EVALUATION_MS.changing : EVALUATION_MS.fault;
+};
 
 /** True if a `tick` without new observations can be skipped at `nowMs`. */
-export const canSkipTick = (state: AppState, nowMs: number): boolean =>
-  isIdle(state) &&
-  (state.ui.dialog ?? state.ui.notice) === undefined &&
-  isSamePeriod(nowMs, state.nowMs, IDLE_EVALUATION_MS);
+export const canSkipTick = (state: AppState, nowMs: number): boolean => {
+  const intervalMs = evaluationIntervalMs(state);
+  return intervalMs > 0 && isSamePeriod(nowMs, state.nowMs, intervalMs);
+};
 
 /** A change of any of these fields is rendered at once. */
 const VISIBLE_HEADLINE_FIELDS = ['verdict', 'sentence', 'cause', 'localProblem'] as const;

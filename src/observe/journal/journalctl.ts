@@ -171,7 +171,7 @@ export const fallbackOf = (
 };
 
 /** The connections on which the account may read the whole journal. Its groups change only with a new login. */
-const mayReadAll = new WeakSet<SshState>();
+const mayReadAll = new WeakMap<SshState, Promise<boolean>>();
 
 /**
  * Detects that journalctl shows the account only its own lines. journalctl warns about that with text output, but not
@@ -184,11 +184,17 @@ export const detectSilentRefusal = async (
   const hasOption = (start: string): boolean => command.some((argument) => argument.startsWith(start));
   const state = shell.state();
   const hasOnlyUserUnits = hasOption('--user-unit=') && !hasOption('--unit=');
-  if (command.includes('sudo') || hasOnlyUserUnits || mayReadAll.has(state)) return undefined;
-  const result = await shell.run(['journalctl', '--no-pager', '--lines=0']);
-  const refusal = result.ok ? refusalOf(result.stderr) : undefined;
-  if (result.ok && refusal === undefined) mayReadAll.add(state);
-  return refusal;
+  if (command.includes('sudo') || hasOnlyUserUnits) return undefined;
+  // Several queries end at the same time after a login. One test that succeeds serves them all.
+  const earlierTest = mayReadAll.get(state);
+  if (earlierTest !== undefined && (await earlierTest)) return undefined;
+  const test = shell.run(['journalctl', '--no-pager', '--lines=0']);
+  mayReadAll.set(
+    state,
+    test.then((result) => result.ok && refusalOf(result.stderr) === undefined),
+  );
+  const result = await test;
+  return result.ok ? refusalOf(result.stderr) : undefined;
 };
 
 export type JournalOptions = Pick<FeedOptions, 'node' | 'connection' | 'clock' | 'observe'> & {

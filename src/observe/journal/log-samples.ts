@@ -13,13 +13,15 @@ import type { LogExcerpt } from '../../model/measurement-schema.ts';
 import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
 import { isFailing, resolveUnitAliases, withWatchedAlias } from '../../model/unit-state.ts';
 import { defineCollector } from '../collect/collector.ts';
-import { logOwners } from '../files/finder.ts';
-import { readFiles } from '../files/read-lines.ts';
+import { type LogFinderCache, logOwners } from '../files/finder.ts';
+import { type FileCursor, readFiles } from '../files/read-lines.ts';
 import { unhealthyUnits } from '../systemd/unit-details.ts';
 import { entriesOf } from './journal-line.ts';
 import { type JournalQuery, newestOfEach, queryJournal } from './journal-query.ts';
 
 const MAX_SAMPLED_UNITS = 8;
+/** The effects of a fault appear one by one. Where the units log to is looked up only this often, ms. */
+const FINDER_KEPT_MS = 60_000;
 const SAMPLE_QUERY = { withinMs: 7 * 86_400_000, lines: 300 };
 /** The backlog reads this many more lines than are kept, because a message may precede a long stack trace. */
 const TRACE_LINES = 400;
@@ -56,7 +58,7 @@ export const logSamplesCollector = defineCollector({
   dueAt: ['fault'],
   isOptIn: true,
   priority: 0,
-  newState: () => ({ isSudoRefused: false }),
+  newState: () => ({ isSudoRefused: false, finder: {} as LogFinderCache, finderExpiresMs: 0 }),
   read: async ({ shell, node, snapshot, cluster, clock, sudo: allowsSudo, isOnce, ...run }, state) => {
     if (cluster === undefined || snapshot === undefined) return undefined;
     // sudo logs each try, and may send a mail about each refusal.
@@ -70,7 +72,10 @@ export const logSamplesCollector = defineCollector({
     const targets = run.focus?.unitsToSample(snapshot).slice(0, MAX_SAMPLED_UNITS) ?? [];
     if (targets.length === 0) return undefined;
     const fileQuery = { ...SAMPLE_QUERY, units: targets.map(({ unit }) => unit.unit) };
-    const files = await readFiles(shell, logOwners(run.topology, run.units), fileQuery);
+    if (clock.monotonic() >= state.finderExpiresMs)
+      Object.assign(state, { finder: {}, finderExpiresMs: clock.monotonic() + FINDER_KEPT_MS });
+    const cursor: FileCursor = Object.assign(state.finder, { offsets: undefined });
+    const files = await readFiles(shell, logOwners(run.topology, run.units), fileQuery, cursor);
     // Each unit has a query of its own, so that one that floods its log hides no other.
     for (const { unit, onset } of targets) {
       const records = await queryJournal(shell, {

@@ -82,7 +82,7 @@ export const limitsCollector = defineCollector({
   everyMs: 4000,
   maySlowDown: (_, { analysis }) => analysis.limits.last === undefined && !isTracing(),
   dueAt: ['fault'],
-  limits: { maxBytes: 1024 ** 2 },
+  limits: { maxBytes: 1024 ** 2, isShared: true },
   read: async ({ shell, clock, cluster, node, focus, snapshot, analysis, analyse }) => {
     const tracedUnits = isTracing() ? (snapshot?.units ?? []).filter(isUp).map(({ unit }) => unit) : [];
     const units = [...new Set([...(focus?.suspectUnits() ?? []), ...tracedUnits])];

@@ -229,6 +229,41 @@ it("collects fault details only after the node's snapshot is evaluated, and retr
   expect(polled).toHaveLength(4);
 });
 
+it('repeats a costly collector for a new cause, but not for a further effect within a minute', async () => {
+  let nowMs = 0;
+  const healthy = withSnapshot(worldWithNodes(3), 'node02', []);
+  let world = healthy;
+  const collect = async () => ({ kind: 'view', data: {} });
+  const collectors = [{ name: 'files', dueAt: ['fault'], isCostly: true, collect }];
+  const nodeCollector = { node: { name: 'node02' }, units: [], collectors, blindSpots: () => [] };
+  const runs: Promise<unknown>[] = [];
+  const { all, fire, fireOnFaults } = createPolling([], [], {
+    clock: { ...systemClock, monotonic: () => nowMs },
+    cluster: () => evaluateWorld(world),
+    nodes: [nodeCollector as unknown as NodeCollector],
+    pollNow: async (ids) => {
+      for (const task of all.filter(({ id }) => ids.includes(id)))
+        runs.push(task.run(new AbortController().signal));
+    },
+  });
+  const runsAfter = async (ms: number, event: () => void): Promise<number> => {
+    nowMs += ms;
+    event();
+    await Promise.all(runs);
+    return runs.length;
+  };
+  const effect = () => fire('node02', 'fault');
+  const cause = () => {
+    world = afterPolls(healthy, 3, refuseConnections('iam@node02'));
+    fireOnFaults();
+  };
+  expect(await runsAfter(0, effect)).toBe(1);
+  expect(await runsAfter(20_000, effect)).toBe(1);
+  expect(await runsAfter(1000, cause)).toBe(2);
+  expect(await runsAfter(59_000, effect)).toBe(2);
+  expect(await runsAfter(1000, effect)).toBe(3);
+});
+
 /** Makes every check on these nodes time out. */
 const timeoutsOn =
   (...nodes: readonly string[]): CheckResponder =>

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import type { AppEvent } from '../../../src/state/events.ts';
 import { nodesAtFullRate } from '../../../src/state/poll-rate.ts';
 import { reduce } from '../../../src/state/reduce.ts';
-import { canSkipRender } from '../../../src/state/should-render.ts';
+import { canSkipRender, canSkipTick } from '../../../src/state/should-render.ts';
 import { NOW_MS, type Situation, sampleStore } from '../../helpers/sample-cluster.ts';
 
 const tick = (afterMs: number): AppEvent => ({ kind: 'tick', nowMs: NOW_MS + afterMs });
@@ -37,4 +37,19 @@ it('a new warning about node02 switches that node to the full polling rate, but 
   const withWarning = { ...healthy, cluster: { ...healthy.cluster, findings } };
   expect(nodesAtFullRate(withWarning, healthy)).toEqual(['node02']);
   expect(nodesAtFullRate(withWarning, withWarning)).toEqual([]);
+});
+
+it.each([
+  ['every second while it changes', 1000, 1000],
+  ['every two seconds afterwards', 10_000, 2000],
+  ['every five seconds after a minute', 60_000, 5000],
+])('an outage without news is evaluated %s', (_, ageMs, intervalMs) => {
+  const outage = sampleStore('node-lost').getState();
+  const nowMs = Math.ceil(NOW_MS / 10_000) * 10_000;
+  const facts = { ...outage.facts, startedAtMs: nowMs - ageMs };
+  const state = { ...outage, facts, events: [], nowMs };
+  expect([canSkipTick(state, nowMs + intervalMs - 1), canSkipTick(state, nowMs + intervalMs)]).toEqual([
+    true,
+    false,
+  ]);
 });
