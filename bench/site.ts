@@ -20,7 +20,7 @@ import { cpuOf, memoryOf } from './usage.ts';
 
 const BUSY_LOOPS = 16;
 const STOPPED_DATABASE = /PostgreSQL .*node03: stopped/u;
-const ROLLING_RESTART = ['restart', 'php8.2-fpm', '--rolling', '--confirm', 'php8.2-fpm'];
+const ROLLING_RESTART = ['restart', 'php8.2-fpm', '--rolling', '--yes'];
 
 const openConsole = <T>(
   site: Lab,
@@ -75,27 +75,47 @@ const secondsToCause = (site: Lab, build: Command): Promise<number> =>
     ),
   );
 
-/** Times `status` and a rolling restart on hosts that the build has seen before. Rejects if either does not succeed. */
-const measureCommands = async (site: Lab, build: Command, { rounds }: Setting) => {
-  const env = envOf(site.newHome());
-  const seconds = async (...args: readonly string[]) =>
-    (await timed(() => run(site.onJumpHost(...build, ...NAMES, ...args), env))) / 1000;
-  await seconds('status');
-  const statusSeconds: number[] = [];
-  while (statusSeconds.length < rounds(3)) statusSeconds.push(await seconds('status'));
-  return [median(statusSeconds), await seconds(...ROLLING_RESTART)];
+/** Runs a command of the build with this state folder, and resolves with its seconds. Rejects if it does not succeed. */
+const secondsOf = async (site: Lab, build: Command, home: string, ...args: readonly string[]) =>
+  (await timed(() => run(site.onJumpHost(...build, ...NAMES, ...args), envOf(home)))) / 1000;
+
+/**
+ * Measures the start and `status`, which change nothing on the site. The builds take turns on one site, because the
+ * speed of a shared machine drifts. The first round fills the caches, and is not counted.
+ */
+const measureInTurns = async (site: Lab, { builds, rounds }: Setting) => {
+  const turns = builds.map((build) => ({
+    build,
+    home: site.newHome(),
+    samples: [] as (readonly number[])[],
+  }));
+  for (let round = 0; round <= rounds(3); round += 1) {
+    const figures = await measureBuilds(builds, async (build) => {
+      const { home = '' } = turns.find((turn) => turn.build === build) ?? {};
+      return [...(await measureStart(site, build)), await secondsOf(site, build, home, 'status')];
+    });
+    if (round > 0) for (const [at, { samples }] of turns.entries()) samples.push(figures[at] ?? []);
+  }
+  return turns.map(({ samples }) =>
+    [0, 1, 2].map((at) => median(samples.map((one) => one[at] ?? Number.NaN))),
+  );
 };
 
-/** Each build gets a site of its own, because the outages and restarts of one would be in the logs of the next. */
+/** The outages come last, because the site needs minutes to recover from each. */
+const measureDisturbed = async (site: Lab, build: Command, setting: Setting) => {
+  const home = site.newHome();
+  await secondsOf(site, build, home, 'status');
+  const rolling = await secondsOf(site, build, home, ...ROLLING_RESTART);
+  return [...(await measureConsole(site, build, setting)), await secondsToCause(site, build), rolling];
+};
+
 export const measureSite = async (setting: Setting): Promise<readonly Figure[]> => {
-  const figures = await measureBuilds(setting.builds, (build) =>
-    withLab('site', 'b1', async (site) => {
-      // The outages come last, because the site needs minutes to recover from each.
-      const ofHealthySite = await measureStart(site, build);
-      const ofCommands = await measureCommands(site, build, setting);
-      const ofConsole = await measureConsole(site, build, setting);
-      return [...ofHealthySite, ...ofConsole, await secondsToCause(site, build), ...ofCommands];
-    }),
+  const quiet = await withLab('site', 'b1', (site) => measureInTurns(site, setting));
+  // Each build gets a site of its own, because the outages and restarts of one would be in the logs of the next.
+  const disturbed = await measureBuilds(setting.builds, (build) =>
+    withLab('site', 'b1', (site) => measureDisturbed(site, build, setting)),
   );
-  return (figures[0] ?? []).map((_, at) => ({ values: figures.map((all) => all[at] ?? Number.NaN) }));
+  return [quiet, disturbed].flatMap((figures) =>
+    (figures[0] ?? []).map((_, at) => ({ values: figures.map((all) => all[at] ?? Number.NaN) })),
+  );
 };
