@@ -188,6 +188,14 @@ export const createSession = ({
     if (!ssh.sudo) return { mode: 'none' };
     return { mode: ssh.sudoNeedsPassword ? 'asks' : 'silent', input };
   };
+  const startBalancerReadings = (plans: readonly Plan[], sudoInput?: string): readonly NodeReading[] => {
+    const request = { plans, rootAccess: rootAccessWith(sudoInput) };
+    const changes = plans.flatMap((plan) => plan.changes);
+    return [...balancerNodesFor(cluster(), changes)].map((node) => ({
+      node,
+      done: tasks.collect(node, 'balanced-action', request),
+    }));
+  };
   /** Refreshes the facts on which the plans rely: before the confirmation (`plan`), or before the command (`send`). */
   const startReadings = (
     trigger: 'plan' | 'send',
@@ -201,17 +209,13 @@ export const createSession = ({
     const rootAccess = rootAccessWith(sudoInput);
     const changes = plans.flatMap((plan) => plan.changes);
     const peers = nodesToCompare(cluster(), changes);
-    const balancers = balancerNodesFor(cluster(), changes);
     return [
       ...plansByNode.map(([node, nodePlans]) => ({
         node,
         done: tasks.collect(node, trigger, { plans: nodePlans, isConfirmed, rootAccess }),
       })),
       ...[...peers].map((node) => ({ node, done: tasks.collect(node, 'peer-action', { plans }) })),
-      ...[...balancers].map((node) => ({
-        node,
-        done: tasks.collect(node, 'balanced-action', { plans, rootAccess }),
-      })),
+      ...startBalancerReadings(plans, sudoInput),
     ];
   };
   const finishReadings = async (readings: readonly NodeReading[]): Promise<void> => {
@@ -283,6 +287,7 @@ export const createSession = ({
         stableMs: (services) => stabilityPeriodMs(topology, poll, services),
         pollNow: tasks.pollNode,
         readRequests,
+        readBalancers: (plan, sudoInput) => finishReadings(startBalancerReadings([plan], sudoInput)),
         onAction: (action) => {
           store.dispatch({ kind: 'action', action });
           if (action.outcome === 'failed') tasks.fire(action.plan.target.node, 'failed-action');

@@ -120,6 +120,9 @@ const sendAndVerify = async (performance: Performance): Promise<ActionEnd> => {
   });
   let end = await drainer.restoreAll(await verifyGroups(trackedEnd, onProgress));
   const restoredAtMs = clock.now();
+  // The next step of a rollout would otherwise be judged by facts that still show this drain.
+  if (plan.drains !== undefined && isGoodOutcome(end.outcome))
+    await options.readBalancers?.(plan, performance.input);
   for (const compare of performance.comparisons) {
     if (compare !== undefined && isGoodOutcome(end.outcome)) end = await compare(end, onProgress);
   }

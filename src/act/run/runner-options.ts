@@ -24,6 +24,8 @@ export type RunnerOptions = {
    * configuration. `sudoInput` is the password, if sudo needs one. Never rejects.
    */
   readonly readStartConditions?: (plan: Plan, sudoInput?: string) => Promise<void>;
+  /** Reads the state of the load balancers in front of the plan's units into the facts. Never rejects. */
+  readonly readBalancers?: (plan: Plan, sudoInput?: string) => Promise<void>;
   /** Reads the access logs into the facts now, instead of at their next interval. Never rejects. */
   readonly readRequests?: () => Promise<void>;
   /**
