@@ -7,7 +7,7 @@
 import { isServerError } from '../logs/access/outcome.ts';
 import type { RequestCount } from '../model/measurement-schema.ts';
 import type { PathTraffic, RequestFailure, UnitTraffic } from '../model/traffic.ts';
-import { countOf, shareOf, sum, total } from './request-counts.ts';
+import { countOf, shareOf, sum } from './request-counts.ts';
 import type { UsualDurations } from './request-durations.ts';
 import {
   durationsOf,
@@ -32,6 +32,7 @@ import {
   RATE_WINDOW_MS,
   type Series,
   SURPRISE,
+  sparedBy,
   surpriseOf,
   UNDIMINISHED_SHARE,
 } from './request-series.ts';
@@ -177,7 +178,7 @@ const failuresOf = (history: RequestHistory, nowMs: number): readonly RequestFai
         count: Math.round(run.bad),
         sinceMs: run.sinceMs,
         lastMs: run.lastBadMs,
-        spared: Number(((run.goodSinceBad * run.bad) / (total(run) - run.goodSinceBad)).toFixed(1)),
+        spared: sparedBy(run),
         mayBeOlder: run.sinceMs <= (history.firstMs ?? 0),
         novelty,
         isSurprising: run.bad >= MIN_RUN_SIZE.bad && surpriseOf(series, run) >= SURPRISE.confirmed,
@@ -247,6 +248,15 @@ const workingPathsOf = (history: RequestHistory): string[] =>
     .slice(0, PATHS_REPORTED)
     .map(({ path }) => path);
 
+/** Sums up the paths whose outage was the last to end. */
+const endedOutageOf = ({ series }: RequestHistory): UnitTraffic['endedOutage'] => {
+  const outages = [...series.values()].flatMap(({ endedOutage }) => endedOutage ?? []);
+  if (outages.length === 0) return undefined;
+  const lastMs = Math.max(...outages.map((outage) => outage.lastMs));
+  const latest = outages.filter((outage) => outage.lastMs >= lastMs - INTERVAL_MS);
+  return { lastMs, spared: sum(latest.map(({ spared }) => spared)) };
+};
+
 /** Sums up the unit's recent traffic: its rate, its shares of failures, its durations and its failing paths. */
 export const trafficOf = (history: RequestHistory, nowMs: number): Omit<UnitTraffic, 'unit'> => {
   // The log says nothing yet about the time after this.
@@ -261,7 +271,8 @@ export const trafficOf = (history: RequestHistory, nowMs: number): Omit<UnitTraf
   const isError = (request: RequestCount): boolean => request.outcome !== 'slow' && hasFailed(request);
   // The share describes the outage, so the requests before its beginning are left out. After its end, it
   // describes the recovery, or else a healthy service would show the outage's errors for half a minute.
-  const endMs = Math.max(0, ...[...history.series.values()].map(({ outageEndMs = 0 }) => outageEndMs));
+  const endedOutage = endedOutageOf(history);
+  const endMs = endedOutage?.lastMs ?? 0;
   const onsetMs =
     outages.length === 0 ? endMs && endMs + 1 : Math.min(...outages.map(({ sinceMs }) => sinceMs));
   const latest = requestsSince(Math.max(onsetMs - 1, (history.recent.at(-1)?.atMs ?? 0) - RATE_WINDOW_MS));
@@ -281,6 +292,7 @@ export const trafficOf = (history: RequestHistory, nowMs: number): Omit<UnitTraf
     paths: pathTraffic(history, { inWindow, windowMs, latest, isError }),
     totals: { ...history.totals },
     failures,
+    ...(endedOutage && { endedOutage }),
     workingPaths: workingPathsOf(history),
     durations: durationsOf(history.durations, latest.filter(isSuccess)),
     silence: silenceOf(history, knownUntilMs),

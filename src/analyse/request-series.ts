@@ -6,7 +6,7 @@
 
 import { isServerError } from '../logs/access/outcome.ts';
 import type { RequestCount } from '../model/measurement-schema.ts';
-import type { RequestFailure } from '../model/traffic.ts';
+import type { RequestFailure, UnitTraffic } from '../model/traffic.ts';
 import { UNUSUAL_FACTOR } from './baseline.ts';
 import { badShare, type Counts, countOf, sumCounts, total } from './request-counts.ts';
 
@@ -37,8 +37,7 @@ export type Series = {
   hasWorked?: boolean;
   recent: readonly Interval[];
   run?: FailureRun;
-  /** When the last outage that has ended had its last failure. */
-  outageEndMs?: number;
+  endedOutage?: UnitTraffic['endedOutage'];
 };
 
 /** The path of the series that count all paths together. */
@@ -165,6 +164,10 @@ const addToUsual = ({ usual }: Series, { good, bad }: Counts): void => {
   usual.bad = usual.bad * weight + bad;
 };
 
+/** How many of the successes since the run's last failure would have failed at its earlier share. */
+export const sparedBy = (run: FailureRun): number =>
+  Number(((run.goodSinceBad * run.bad) / (total(run) - run.goodSinceBad)).toFixed(1));
+
 /** Ends the run and adds its counts to the usual ones, unless it was an outage, which must not become usual. */
 const endRun = (series: Series, run: FailureRun): void => {
   const novelty = classifyRun(series, run);
@@ -172,7 +175,7 @@ const endRun = (series: Series, run: FailureRun): void => {
   // A console that was opened during an outage does not know that it was new, but sees its end all the same.
   const wasOutage =
     series.category === 'errors' && novelty !== 'suspected' && badShare(run) >= BACKGROUND.share;
-  if (novelty === 'new' || wasOutage) series.outageEndMs = run.lastBadMs;
+  if (novelty === 'new' || wasOutage) series.endedOutage = { lastMs: run.lastBadMs, spared: sparedBy(run) };
   series.run = undefined;
 };
 

@@ -71,6 +71,8 @@ const unitTrafficSchema = z.object({
   /** All requests and server errors that were counted so far. Only their growth means anything. */
   totals: z.object({ requests: z.number(), errors: z.number() }).optional(),
   failures: z.array(requestFailureSchema),
+  /** The last outage that has ended: its last failure, and the sum of `spared` of its paths. */
+  endedOutage: z.object({ lastMs: z.number(), spared: z.number() }).optional(),
   /** The most requested paths that succeed. */
   workingPaths: z.array(z.string()),
   /** The median duration of the last 30 s for the busiest paths, and their usual one, if the log has durations. */

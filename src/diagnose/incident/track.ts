@@ -4,6 +4,7 @@
  * notifications and the report all tell the same story. Pure.
  */
 
+import { INTERVAL_MS } from '../../analyse/request-series.ts';
 import type { ClusterHealth } from '../../model/cluster.ts';
 import { pick } from '../../model/collections.ts';
 import { type Finding, hasSubject, subjectName } from '../../model/finding.ts';
@@ -20,6 +21,7 @@ import {
   isRepaired,
   isSameKind,
   isWithinReach,
+  LATE_EFFECT_MS,
   leftoversOf,
   mayFade,
   sharesSubject,
@@ -150,12 +152,19 @@ const readyMsOf = (incident: Incident, cluster: ClusterHealth): number => {
 /** Access logs are read about twice in this time, ms. */
 const QUIET_MS = 10_000;
 
-/** Whether only requests have failed, and none lately. It takes many more successes to prove that they have stopped. */
-const mayHaveJustEnded = (leftovers: readonly Finding[], cluster: ClusterHealth): boolean =>
+/**
+ * Whether only requests have failed, and none lately or after `deadlineMs`. It takes many more successes to prove that
+ * they have stopped.
+ */
+const mayHaveJustEnded = (
+  leftovers: readonly Finding[],
+  cluster: ClusterHealth,
+  deadlineMs: number,
+): boolean =>
   failingRequests(cluster).length > 0 &&
   !leftovers.some((one) => failsChecks(one, cluster)) &&
   failingRequests(cluster).every(({ failures }) =>
-    failures.every(({ lastMs }) => cluster.atMs - lastMs >= QUIET_MS),
+    failures.every(({ lastMs }) => lastMs <= Math.max(deadlineMs, cluster.atMs - QUIET_MS)),
   );
 
 /** The phase of a repaired incident; undefined if it no longer has a say in the headline. */
@@ -173,7 +182,9 @@ const phaseAfterRepair = (
     elapsedMs >= RECOVERY_MS.most &&
     leftovers.some(({ role }) => role === 'cause') &&
     !haveFailuresStopped(cluster);
-  const isFading = phase === 'recovering' && mayHaveJustEnded(leftovers, cluster);
+  // A failure is dated only by the interval of the log in which it was counted.
+  const deadlineMs = readyMs + LATE_EFFECT_MS + INTERVAL_MS;
+  const isFading = phase === 'recovering' && mayHaveJustEnded(leftovers, cluster, deadlineMs);
   if (stillHangs || (isOverdue && !isFading && isStillHarmful(leftovers, cluster)))
     return leftovers[0] === findings[0] && elapsedMs < UNRESOLVED_MS ? 'unresolved' : undefined;
   // The failures of a rare path are remembered for longer, although it is seen to work.

@@ -105,9 +105,13 @@ const SPARED_TO_STOP = 4;
 const hasStopped = (failures: FailingRequests['failures'], members: readonly InstanceTraffic[]): boolean => {
   const isPast = ({ instance, lastMs }: FailingRequests['failures'][number]): boolean =>
     members.some((one) => one.instance === instance && one.atMs - (one.quietMs ?? 0) - lastMs >= INTERVAL_MS);
-  return (
-    failures.every(isPast) && failures.reduce((sum, { spared = 0 }) => sum + spared, 0) >= SPARED_TO_STOP
+  // The busy paths are the first to be cleared. Their successes still count, unless another path has failed since.
+  const lastMs = Math.max(...failures.map((failure) => failure.lastMs));
+  const cleared = members.flatMap(({ endedOutage }) =>
+    endedOutage && endedOutage.lastMs >= lastMs - INTERVAL_MS ? endedOutage : [],
   );
+  const sparedCount = [...failures, ...cleared].reduce((sum, { spared = 0 }) => sum + spared, 0);
+  return failures.every(isPast) && sparedCount >= SPARED_TO_STOP;
 };
 
 /** The services whose requests fail, worst first. A proxy is left out if a service behind it reports the failures. */

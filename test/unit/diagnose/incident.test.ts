@@ -63,6 +63,31 @@ describe('after the repair', () => {
     expect(evaluateWorld(poll(world, 42, [])).incident?.phase).toBe(phase);
   });
 
+  it('a short outage gets time for the requests that still fail while a pooler waits to reconnect', () => {
+    const shortOutage = poll(healthy, 14, ['database'], pagesFail);
+    const { atMs } = evaluateWorld(shortOutage);
+    const phaseAfter = (lastFailureMs: number) => {
+      const failures = [requestFailure({ sinceMs: atMs - 14_000, lastMs: atMs + lastFailureMs })];
+      const traffic = [trafficOn('node01', { atMs, failedShare: 0.6, failures })];
+      return evaluateWorld(poll(withObservations(shortOutage, traffic), 26, [])).incident?.phase;
+    };
+    expect([phaseAfter(18_000), phaseAfter(25_000)]).toEqual(['recovering', 'unresolved']);
+  });
+
+  it.each([
+    [6000, /^No request has failed since/u],
+    [30_000, /^60 % of requests fail/u],
+  ])(
+    'a rare path is judged with the busy ones that failed until %i ms ago and are cleared',
+    (agoMs, users) => {
+      const { atMs } = evaluateWorld(repaired);
+      const failures = [requestFailure({ sinceMs: atMs - 60_000, lastMs: atMs - 6000, spared: 1 })];
+      const endedOutage = { lastMs: atMs - agoMs, spared: 20 };
+      const traffic = trafficOn('node01', { atMs, failedShare: 0.6, failures, endedOutage });
+      expect(evaluateWorld(poll(withObservations(repaired, [traffic]), 2, [])).headline.users).toMatch(users);
+    },
+  );
+
   it('a unit that stops is a new cause at once', () => {
     const { causes, incident } = evaluateWorld(poll(repaired, 2, ['pooler'], pagesFail));
     expect(incident?.phase).toBe('open');
