@@ -51,6 +51,7 @@ const unitsToSample = (cluster: Cluster, node: string, snapshot: NodeUnits) => {
     .toSorted((a, b) => Number(a.cause === undefined) - Number(b.cause === undefined))
     .map(({ unit, cause }) => ({
       unit,
+      causeId: cause?.id,
       onset: cause && {
         run: unit.invocation,
         agoMs: isAgeUnknown(cause, cluster.facts) ? undefined : snapshot.atMs - cause.changeInterval.fromMs,

@@ -21,9 +21,11 @@ export type Focus = {
   /** Whether other instances wait for the unit for too long. */
   readonly delaysRequests: (unit: UnitFacts) => boolean;
   /** The units whose logs are wanted, the most important first. */
-  readonly unitsToSample: (
-    snapshot: NodeUnits,
-  ) => readonly { readonly unit: UnitFacts; readonly onset: LogExcerpt['onset'] }[];
+  readonly unitsToSample: (snapshot: NodeUnits) => readonly {
+    readonly unit: UnitFacts;
+    readonly causeId?: string;
+    readonly onset: LogExcerpt['onset'];
+  }[];
   /** The failing instances of all nodes; empty unless this node is involved in a fault. */
   readonly instancesToDiagnose: (lastResult: Diagnostics | undefined) => readonly InstanceState[];
   /** The diagnostics that still apply to an instance, and whether they show a fault. */

@@ -16,12 +16,15 @@ import { defineCollector } from '../collect/collector.ts';
 import { type LogFinderCache, logOwners } from '../files/finder.ts';
 import { type FileCursor, readFiles } from '../files/read-lines.ts';
 import { unhealthyUnits } from '../systemd/unit-details.ts';
+import { runState } from '../systemd/unit-signals.ts';
 import { entriesOf } from './journal-line.ts';
 import { type JournalQuery, newestOfEach, queryJournal } from './journal-query.ts';
 
 const MAX_SAMPLED_UNITS = 8;
 /** The effects of a fault appear one by one. Where the units log to is looked up only this often, ms. */
 const FINDER_KEPT_MS = 60_000;
+/** The same runs of the same units are sampled only this often. The feed has their newer lines, ms. */
+const SAMPLE_KEPT_MS = 30_000;
 const SAMPLE_QUERY = { withinMs: 7 * 86_400_000, lines: 300 };
 /** The backlog reads this many more lines than are kept, because a message may precede a long stack trace. */
 const TRACE_LINES = 400;
@@ -58,7 +61,12 @@ export const logSamplesCollector = defineCollector({
   dueAt: ['fault'],
   isOptIn: true,
   priority: 0,
-  newState: () => ({ isSudoRefused: false, finder: {} as LogFinderCache, finderExpiresMs: 0 }),
+  newState: () => ({
+    isSudoRefused: false,
+    finder: {} as LogFinderCache,
+    finderExpiresMs: 0,
+    sampled: { key: '', expiresMs: 0 },
+  }),
   read: async ({ shell, node, snapshot, cluster, clock, sudo: allowsSudo, isOnce, ...run }, state) => {
     if (cluster === undefined || snapshot === undefined) return undefined;
     // sudo logs each try, and may send a mail about each refusal.
@@ -71,6 +79,9 @@ export const logSamplesCollector = defineCollector({
     const excerpts: LogExcerpt[] = [];
     const targets = run.focus?.unitsToSample(snapshot).slice(0, MAX_SAMPLED_UNITS) ?? [];
     if (targets.length === 0) return undefined;
+    const key = JSON.stringify([sudo, targets.map(({ unit, causeId }) => [runState(unit), causeId])]);
+    if (key === state.sampled.key && clock.monotonic() < state.sampled.expiresMs)
+      return run.analysis.results.logSamples;
     const fileQuery = { ...SAMPLE_QUERY, units: targets.map(({ unit }) => unit.unit) };
     if (clock.monotonic() >= state.finderExpiresMs)
       Object.assign(state, { finder: {}, finderExpiresMs: clock.monotonic() + FINDER_KEPT_MS });
@@ -98,6 +109,8 @@ export const logSamplesCollector = defineCollector({
       });
     }
     if (excerpts.length === 0) return undefined;
+    if (excerpts.length === targets.length)
+      state.sampled = { key, expiresMs: clock.monotonic() + SAMPLE_KEPT_MS };
     const times = {
       atMs: snapshot.atMs,
       uptimeMs: snapshot.monotonicMs ?? 0,

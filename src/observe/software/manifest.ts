@@ -8,7 +8,7 @@ import type { Plan } from '../../model/action.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { instanceAt } from '../../model/lookup.ts';
 import type { Manifest, ManifestPart, UnitManifest } from '../../model/manifest.ts';
-import { changesOfKind, startedUnits } from '../../model/planned-change.ts';
+import { changedUnits, changesOfKind, startedUnits } from '../../model/planned-change.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { withKillTimeout } from '../../model/text/shell-quote.ts';
 import { isDatabase } from '../../model/topology/replication.ts';
@@ -283,11 +283,15 @@ export const isInNixStore = (path: string, etcEntries: readonly string[]): boole
 const SUM_PATH_COLUMN = 66;
 
 /**
- * Hashes the files, except programs that are cached or very large, and updates `cache`. Undefined without a response.
+ * Hashes the files and the `wantedPrograms`, unless these are cached or very large, and updates `cache`. Undefined
+ * without a response.
  */
 const readHashesAndStats = async (
   shell: NodeShell,
-  parts: readonly ManifestPart[],
+  {
+    parts,
+    wantedPrograms,
+  }: { readonly parts: readonly ManifestPart[]; readonly wantedPrograms: readonly string[] },
   programStats: ReadonlyMap<string, Stat>,
   cache: HashCache,
 ) => {
@@ -298,7 +302,7 @@ const readHashesAndStats = async (
   const programs = parts.flatMap(({ path, role }) => (role === 'program' ? path : []));
   const output = await runParts(shell, {
     // The programs come last, so that only they are lost if the time runs out.
-    sums: forPaths([...files, ...programs.filter(needsHash)], ['sha256sum']),
+    sums: forPaths([...files, ...wantedPrograms.filter(needsHash)], ['sha256sum']),
     stats: forPaths([...files, ...programs], STAT),
   });
   if (output === undefined) return undefined;
@@ -309,12 +313,16 @@ const readHashesAndStats = async (
   return { hashOf, stats: new Map([...programStats, ...statsIn(output.stats)]) };
 };
 
-/** Reads the manifest of the system units among `watchedUnits`. Undefined if there are none, or without an answer. */
+/**
+ * Reads the manifest of the system units among `watchedUnits`. Undefined if there are none, or without an answer. Only
+ * the programs of `hashedUnits` are hashed; the others have a hash if `cache` has one.
+ */
 export const readManifest = async (
   shell: NodeShell,
   watchedUnits: readonly UnitName[],
   clock: Clock,
   cache: HashCache = { byStamp: new Map() },
+  hashedUnits: readonly UnitName[] = watchedUnits,
 ): Promise<Manifest | undefined> => {
   const names = watchedUnits.filter(isSystemUnit);
   if (names.length === 0) return undefined;
@@ -325,8 +333,13 @@ export const readManifest = async (
   if (!unitParts) return undefined;
   const { units, programStats } = unitParts;
 
-  const allParts = units.flatMap(({ parts }) => parts);
-  const fileDetails = await readHashesAndStats(shell, allParts, programStats, cache);
+  const wanted = {
+    parts: units.flatMap(({ parts }) => parts),
+    wantedPrograms: units.flatMap(({ id, program }, index) =>
+      program && (hashedUnits.includes(id) || hashedUnits.includes(names[index] ?? '')) ? program : [],
+    ),
+  };
+  const fileDetails = await readHashesAndStats(shell, wanted, programStats, cache);
   if (fileDetails === undefined) return undefined;
   const { hashOf, stats } = fileDetails;
 
@@ -385,6 +398,10 @@ export const manifestCollector = defineCollector({
   },
   priority: 0,
   newState: (): HashCache => ({ byStamp: new Map() }),
-  read: async ({ shell, snapshot, units, clock }, cache) =>
-    snapshot && readManifest(shell, units, clock, cache),
+  read: async ({ shell, snapshot, units, clock, cluster, plans = [] }, cache) => {
+    // Hashing an unrelated program, such as dockerd, would delay a routine restart by seconds. A fault needs them all.
+    const isRoutine = plans.length > 0 && cluster?.causes.length === 0;
+    const hashedUnits = isRoutine ? changedUnits(plans.flatMap(({ changes }) => changes)) : units;
+    return snapshot && readManifest(shell, units, clock, cache, hashedUnits);
+  },
 });

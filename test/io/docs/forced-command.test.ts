@@ -308,6 +308,8 @@ describe('the forced command', () => {
       parts: [{ path: pathOf('gone'), role: 'program' }],
       isProgramMissing: true,
     });
+    const forPlan = await readManifest(shellOn(connection), ['a.service'], systemClock, undefined, []);
+    expect(forPlan?.units[0]?.parts.map((part) => part.hash)).toEqual([hash, undefined]);
   });
 
   it('the forced command allows reading the versions of services, and what has changed since their start', async () => {
