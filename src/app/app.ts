@@ -398,6 +398,7 @@ const modeOf = (config: Config, source: Mode['source'], { readOnly, needsReason 
   source,
   needsReason,
   keys: config.ui.keys,
+  hasMouse: config.ui.mouse,
   ...(config.commands && { commands: config.commands }),
   banner: config.ui.banner,
   ...(config.hint !== undefined && { hint: config.hint }),

@@ -12,7 +12,7 @@ import { readPage } from './remote-pages/read.ts';
 import type { ClusterSession } from './session.ts';
 
 /** The effects that only use the operator's terminal. They change no node, so they also work during a replay. */
-export type TerminalEffectKind = 'quit' | 'suspend' | 'copy' | 'page';
+export type TerminalEffectKind = 'quit' | 'suspend' | 'copy' | 'copy-diagnosis' | 'page';
 
 /** The effects that only a console can run: it has the terminal and the recording. */
 export type ConsoleEffectKind =
@@ -58,6 +58,7 @@ export const effectHandlers = (parts: EffectParts): EffectHandlers<AppEffectKind
     'control-rollout': ({ id, how }) => session().rollouts?.steer(id, how),
     maintenance: ({ request }) => session().recordMaintenance(request),
     'open-logs': ({ request }) => logs.open(request),
+    'search-open-log': ({ parts, text }) => logs.searchOpenLog(parts, text),
     'close-logs': () => logs.close(),
     'read-remote-page': async ({ request }) => {
       // Nodes that still wait for their turn are not asked for a page that is closed.

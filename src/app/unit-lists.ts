@@ -70,7 +70,7 @@ export const pollUnitLists = (app: App, clock: Clock) => {
     previewTarget.cancel?.();
     journal.close();
     log = undefined;
-    const open = () => journal.open({ session: 0, mode: 'boot', parts: [{ node, units: [unit] }] });
+    const open = () => journal.open({ session: 0, mode: 'latest', parts: [{ node, units: [unit] }] });
     previewTarget = { node, unit, cancel: unit ? clock.after(PREVIEW_DELAY_MS, open) : undefined };
     queueMicrotask(publish);
   };

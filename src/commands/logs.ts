@@ -4,7 +4,7 @@ import type { Config } from '../config/types.ts';
 import { appendBatches, EMPTY_LOG } from '../logs/buffer.ts';
 import type { LogBatch, LogBuffer, LogPart, LogRow, LogSource } from '../logs/log-types.ts';
 import { SEARCH_HOURS } from '../logs/log-types.ts';
-import { rowLine } from '../logs/text.ts';
+import { rowLine, unreadFilesProblem } from '../logs/text.ts';
 import type { ActionTarget } from '../model/action.ts';
 import type { NodeName } from '../model/inventory.ts';
 import type { NodeUnits } from '../model/observation.ts';
@@ -82,7 +82,8 @@ const flags = {
     type: pattern,
     help: `only lines that match this regular expression, ignoring case; searches the last ${SEARCH_HOURS} hours, or --since`,
   },
-  since: { type: time, help: 'only lines since then; see below' },
+  since: { type: time, short: 'S', help: 'only lines since then; see below' },
+  until: { type: time, short: 'U', help: 'only lines up to then' },
   priority: { type: level, short: 'p', help: 'only this level and more severe ones: err, warning, info, …' },
   boot: { type: wholeNumber(-9999, 0), short: 'b', help: 'which boot: 0 is this one, -1 the previous one' },
   ...nodeFilterFlag,
@@ -139,26 +140,31 @@ export const chooseJournals = (
 
 /** Returns the number of lines, and the query for each node. `nowMs`: when the command began. */
 export const journalQueryFromFlags = (
-  { follow = false, since, grep, priority, boot, ...otherFlags }: Context['flags'],
+  { follow = false, since, until, grep, priority, boot, ...otherFlags }: Context['flags'],
   nowMs: number,
 ) => {
   const lines = otherFlags.lines ?? defaultLineCount({ grep, since });
   const fromMs = since?.(nowMs);
+  const untilMs = until?.(nowMs, fromMs);
+  if (untilMs !== undefined && untilMs < (fromMs ?? 0))
+    throw refusal('--until is earlier than --since', 'Exchange the two times.');
   const queryFor = ({ units }: LogPart, atMs: number): JournalRequest => ({
     units,
     follow,
     lines,
     // A relative time depends neither on the node's clock nor on its time zone.
     since: fromMs === undefined ? undefined : `-${Math.max(0, Math.ceil((atMs - fromMs) / 1000))}s`,
+    untilMs,
     priority,
     boot,
   });
-  return { lines, queryFor };
+  return { lines, fromMs, untilMs, queryFor };
 };
 
 const logs = async (context: Context): Promise<number> => {
   const { stderr, clock, flags } = context;
   if (flags.follow && flags.boot) throw refusal('an earlier boot cannot be followed', 'Remove -f or -b.');
+  if (flags.follow && flags.until) throw refusal('--until does not go with -f', 'Remove one of them.');
   const { grep } = flags;
   if (grep !== undefined && flags.follow) throw refusal('--grep does not go with -f', 'Remove one of them.');
   const query = journalQueryFromFlags(flags, clock.now());
@@ -264,13 +270,13 @@ const reportFailure = (
 
 /** Prints the newest lines of all nodes, or the newest matches. Returns false when a node was not read in full. */
 const printOnce = async (
-  { connections, config, parts, lines, queryFor, merge, print }: JournalReader,
+  { connections, config, parts, lines, fromMs, untilMs, queryFor, merge, print }: JournalReader,
   context: Context,
 ): Promise<boolean> => {
   const { stdout, stderr, stopped, clock } = context;
-  const { grep: pattern, since, boot, priority } = context.flags;
+  const { grep: pattern, boot, priority } = context.flags;
   const nowMs = clock.now();
-  const withinMs = since === undefined ? SEARCH_HOURS * 3_600_000 : Math.max(0, nowMs - since(nowMs));
+  const withinMs = Math.max(0, nowMs - (fromMs ?? (untilMs ?? nowMs) - SEARCH_HOURS * 3_600_000));
   const readOptions = { sudo: config.ssh.sudo, signal: stopped };
   const batches = new Map<NodeName, LogBatch>();
   const sources: LogSource[] = [];
@@ -283,18 +289,19 @@ const printOnce = async (
     const connection = connections.connection(part.node);
     const shell = connection && shellOn(connection, { signal: stopped });
     const journal = shell && (await readJournal(shell, queryFor(part, clock.now()), readOptions.sudo));
-    const { entries = [], problem } = journal ?? {};
-    const fileQuery = { ...queryFor(part, clock.now()), showsFailures: true };
+    const fileQuery = { ...queryFor(part, clock.now()), isForViewer: true };
     const files = shell && (await readFiles(shell, ownersOn(config, part.node), fileQuery));
+    const entries = [...(journal?.entries ?? []), ...(files?.entries ?? [])];
+    const problem = journal?.problem ?? unreadFilesProblem(files?.unreadable ?? []);
     // `shed` counts the lines that a live feed drops. A single read drops none.
-    const batch = { node: part.node, entries: [...entries, ...(files?.entries ?? [])], shed: 0 };
+    const batch = { node: part.node, entries, shed: 0, cuts: files?.cuts };
     onBatch(batch, problem ? { state: 'failed', ...problem } : { state: 'read' });
   };
   if (pattern === undefined) await Promise.all(parts.map(readPart));
   else
     await searchJournals(
       parts,
-      { pattern, withinMs, lines, boot, priority },
+      { pattern, withinMs, untilMs, lines, boot, priority },
       {
         ...readOptions,
         connection: connections.connection,
@@ -307,11 +314,18 @@ const printOnce = async (
   const rows = newestRows(allRows, lines);
   stdout.write(print(rows));
   const isComplete = sources.every(({ state }) => state !== 'failed');
-  if (pattern === undefined) return isComplete;
+  if (pattern === undefined) {
+    const mayLackLines = fromMs !== undefined && context.flags.lines === undefined && rows.length >= lines;
+    if (mayLackLines)
+      stderr.write('plasmatop: older lines are left out; raise -n, or choose a shorter time\n');
+    return isComplete;
+  }
   if (rows.length < allRows.length || sources.some((source) => source.state === 'read' && source.isTruncated))
     stderr.write('plasmatop: older matches are left out; raise -n, or narrow the search\n');
   else if (allRows.length === 0 && isComplete)
-    stderr.write(`plasmatop: no line of the last ${formatAge(withinMs)} matches\n`);
+    stderr.write(
+      `plasmatop: no line of ${untilMs ? 'that time' : `the last ${formatAge(withinMs)}`} matches\n`,
+    );
   return isComplete;
 };
 
@@ -343,6 +357,13 @@ const followUntilStopped = async (
     firstBatches = undefined;
     write(newestRows(rows, lines));
   };
+  const nodesWithUnreadFiles = new Set<NodeName>();
+  const reportUnreadFiles = ({ node, unreadable = [] }: LogBatch): void => {
+    const problem = unreadFilesProblem(unreadable);
+    if (problem === undefined || nodesWithUnreadFiles.has(node)) return;
+    nodesWithUnreadFiles.add(node);
+    reportFailure(context, node, problem);
+  };
   const timer = setTimeout(printFirstBatches, FIRST_LINES_WAIT_MS);
 
   const sessions = createLogSessions({
@@ -356,6 +377,7 @@ const followUntilStopped = async (
         if (source.state === 'failed') reportFailure(context, node, source);
         sourceByNode.set(node, source);
       }
+      for (const batch of batches) reportUnreadFiles(batch);
       if (firstBatches === undefined) write(merge(batches));
       else {
         firstBatches.push(...batches);
@@ -365,7 +387,7 @@ const followUntilStopped = async (
     },
   });
   onOpened(sessions);
-  if (!stopped.aborted) sessions.open({ session: 1, mode: 'boot', parts });
+  if (!stopped.aborted) sessions.open({ session: 1, mode: 'latest', parts });
   await untilAborted(stopped);
   if (firstBatches !== undefined) printFirstBatches();
   return exitCode.ok;
@@ -393,6 +415,7 @@ export const command = defineCommand({
       'plasmatop logs flaredb-cluster-join --node node02 --node node03 --json',
       'a first-boot step on two nodes',
     ],
+    ['plasmatop logs nginx --since 09:30 --until 09:45', 'a quarter of an hour'],
     ['plasmatop logs --grep "out of memory" --since 12h', 'search all units and kernels of all nodes'],
     ['plasmatop logs node02 -b -1 -n 50', 'everything on a node, from its previous boot'],
   ],

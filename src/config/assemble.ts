@@ -229,6 +229,7 @@ const uiSettings = (
   ascii: options.ascii ?? (!isUtf8(options.env) || options.env.TERM === 'linux'),
   color: options.color ?? true,
   theme: settings.theme,
+  mouse: settings.mouse,
   screenReader: options.screenReader ?? false,
   keys: readKeys(settings, commands, report),
   ...(settings.banner !== undefined && { banner: settings.banner }),

@@ -305,6 +305,11 @@ export const configSchema = strict({
     'Colours of the screen. The default theme suits dark and light backgrounds. The light theme needs a light background, and colour-blind needs a dark one.',
     'default',
   ),
+  mouse: setting(
+    z.boolean(),
+    'A click selects a row or a tab, and the wheel scrolls. To select text, hold Shift. With false, the terminal keeps the mouse.',
+    true,
+  ),
   banner: key(
     bannerTextSchema,
     'Name of this environment, shown in red beside the name of the cluster and in every confirmation. At most 20 characters.',

@@ -20,6 +20,7 @@ type UiConfig = {
   /** False with `--no-color`. */
   readonly color: boolean;
   readonly theme: ThemeName;
+  readonly mouse: boolean;
   /** Write lines for a screen reader instead of drawing the screen. */
   readonly screenReader: boolean;
   /** For each command, the keys that replace its default ones. */

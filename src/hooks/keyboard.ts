@@ -3,10 +3,13 @@
 import { createInactivityTimer } from '../lib/active-time.ts';
 import { debugError } from '../lib/debug-channel.ts';
 import { pendingQuietWait } from '../state/dialog.ts';
-import { createDecoder, type Keys } from '../state/keys/decode.ts';
+import type { AppEvent } from '../state/events.ts';
+import { createDecoder, type Keys, type MouseReport } from '../state/keys/decode.ts';
+import { clickEvent, wheelEvent } from '../state/keys/mouse.ts';
 import { paste, press } from '../state/keys/resolve.ts';
 import type { AppState } from '../state/state.ts';
 import type { StateStore } from '../state/store.ts';
+import type { TargetAt } from './use-click.ts';
 
 export type Keyboard = {
   /** Puts the terminal into raw mode, enables bracketed paste, and starts to read keys. */
@@ -23,12 +26,17 @@ type KeyboardOptions = {
   readonly drawn: () => Promise<void>;
   /** False for a terminal that prints escape codes as text. */
   readonly supportsEscapeCodes: boolean;
+  /** Says what is at a cell of the screen. Without it, the terminal keeps the mouse. */
+  readonly targetAt?: TargetAt;
   /** Writes `KEYS_DRAWN` after each read. */
   readonly acksKeys?: boolean;
 };
 
 const PASTE_ON = '\u001b[?2004h';
 const PASTE_OFF = '\u001b[?2004l';
+/** Reports of the buttons and the wheel, in the format that works at any width. */
+const MOUSE_ON = '\u001b[?1000h\u001b[?1006h';
+const MOUSE_OFF = '\u001b[?1006l\u001b[?1000l';
 /** Tells a test that the keys of one read are handled and drawn. It sets a mode that no terminal has. */
 const KEYS_DRAWN = '\u001b[?7717h';
 /** How long to wait for the rest of a key's sequence before an Esc counts as the Esc key. */
@@ -75,18 +83,44 @@ const createQuietDetector = (store: StateStore, drawn: () => Promise<void>) => {
   };
 };
 
-/** Passes the keys and pasted texts of one read to the store. Keys without a paste among them are passed together. */
-const dispatchKeys = (store: StateStore, keys: Keys['keys']): void => {
+const SELECTION_HINT = 'To select text, hold Shift while you drag (Option in iTerm2, Fn in Terminal).';
+
+/** Returns the handler of mouse reports. A click counts at its release, so that an attempt to drag selects no row. */
+const createMouseHandler = (store: StateStore, targetAt: TargetAt | undefined) => {
+  let pressed: MouseReport | undefined;
+  const eventOf = ({ mouse, column, row }: MouseReport): AppEvent | undefined => {
+    if (mouse === 'wheel-up' || mouse === 'wheel-down')
+      return wheelEvent(store.getState(), mouse === 'wheel-up' ? -1 : 1);
+    if (mouse === 'press' || pressed === undefined) return undefined;
+    const isDrag = pressed.row !== row || Math.abs(pressed.column - column) > 1;
+    return isDrag
+      ? { kind: 'notice', text: SELECTION_HINT, tone: 'info' }
+      : clickEvent(store.getState(), targetAt?.(column, row));
+  };
+  return (report: MouseReport): void => {
+    const event = targetAt && eventOf(report);
+    pressed = report.mouse === 'press' ? report : undefined;
+    if (event !== undefined) store.dispatch(event);
+  };
+};
+
+/** Passes the input of one read to the store. Keys without a paste among them are passed together. */
+const dispatchKeys = (
+  store: StateStore,
+  keys: Keys['keys'],
+  onMouse: (report: MouseReport) => void,
+): void => {
   const chords = keys.filter((key) => typeof key === 'string');
+  const hasPaste = keys.some((key) => typeof key === 'object' && 'pasted' in key);
   const previousState = store.getState();
   try {
-    if (chords.length === keys.length) press(store, chords);
-    else {
-      for (const key of keys) {
-        if (typeof key === 'string') press(store, [key]);
-        else paste(store, key.pasted);
-      }
+    for (const key of keys) {
+      if (typeof key === 'string') {
+        if (hasPaste) press(store, [key]);
+      } else if ('pasted' in key) paste(store, key.pasted);
+      else onMouse(key);
     }
+    if (!hasPaste) press(store, chords);
   } catch (error) {
     // A view whose rows throw also makes its keys throw. The error is safe to drop only if nothing changed.
     if (store.getState() !== previousState) throw error;
@@ -100,17 +134,18 @@ const dispatchKeys = (store: StateStore, keys: Keys['keys']): void => {
 };
 
 export const createKeyboard = (options: KeyboardOptions): Keyboard => {
-  const { store, stdin, stdout, drawn, supportsEscapeCodes, acksKeys } = options;
+  const { store, stdin, stdout, drawn, supportsEscapeCodes, targetAt, acksKeys } = options;
   let stopListening: (() => void) | undefined;
   const listen = (): (() => void) => {
     const decoder = createDecoder();
+    const onMouse = createMouseHandler(store, targetAt);
     const escTimer = createInactivityTimer();
     const quietDetector = createQuietDetector(store, drawn);
     /** The state before the last Esc, as long as that Esc may turn out to be the start of another key. */
     let beforeEsc: AppState | undefined;
     const handleKeys = ({ keys, isEscUndone }: Keys): void => {
       if (isEscUndone && beforeEsc !== undefined) store.dispatch({ kind: 'esc-undone', before: beforeEsc });
-      dispatchKeys(store, keys);
+      dispatchKeys(store, keys, onMouse);
       quietDetector.onKey();
       if (acksKeys && keys.length > 0)
         void drawn().then(
@@ -139,7 +174,7 @@ export const createKeyboard = (options: KeyboardOptions): Keyboard => {
     take: () => {
       if (stopListening !== undefined) return;
       stdin.setRawMode(true);
-      if (supportsEscapeCodes) stdout.write(PASTE_ON);
+      if (supportsEscapeCodes) stdout.write(targetAt ? `${PASTE_ON}${MOUSE_ON}` : PASTE_ON);
       stopListening = listen();
       stdin.resume();
     },
@@ -147,7 +182,7 @@ export const createKeyboard = (options: KeyboardOptions): Keyboard => {
       if (stopListening === undefined) return;
       stopListening();
       stopListening = undefined;
-      if (supportsEscapeCodes) stdout.write(PASTE_OFF);
+      if (supportsEscapeCodes) stdout.write(targetAt ? `${MOUSE_OFF}${PASTE_OFF}` : PASTE_OFF);
       stdin.setRawMode(false);
       stdin.pause();
     },

@@ -39,6 +39,7 @@ const rowsOf = (
   };
   if (batch.gap === true && previous.accepted > 0) addMark(startUs, { kind: 'gap' });
   if (shed > 0) addMark(startUs, { kind: 'dropped', count: shed });
+  for (const { path, atUs } of batch.cuts ?? []) addMark(atUs - skewMs * 1000, { kind: 'cut', path });
   let { boot } = previous;
   for (const [index, entry] of entries.entries()) {
     const keyUs = keysUs[index] ?? startUs;
@@ -55,6 +56,7 @@ const rowsOf = (
     lastKeyUs: keysUs.findLast((_, index) => !entries[index]?.line.file) ?? previous.lastKeyUs,
     boot,
     skewMs,
+    unreadable: batch.unreadable ?? previous.unreadable,
   };
   return { rows, tally };
 };
@@ -138,3 +140,35 @@ export const droppedLineCount = ({ tallies }: LogBuffer): number =>
 /** How many rows of all nodes were removed to make room. */
 export const evictedRowCount = ({ tallies }: LogBuffer): number =>
   [...tallies.values()].reduce((sum, { evicted }) => sum + evicted, 0);
+
+type LineRow = Extract<LogRow, { kind: 'line' }>;
+
+const linesIn = (rows: readonly LogRow[]): readonly LineRow[] => rows.filter((row) => row.kind === 'line');
+
+/** Names the journal or the file of a row. */
+const sourceOf = ({ node, line }: LineRow): string => `${node} ${line.file ?? ''}`;
+
+/** The matches of one source that are older than its lines in the buffer. Lines of the same time differ by their text. */
+const matchesBefore = (matches: readonly LineRow[], lines: readonly LineRow[] = []): readonly LineRow[] => {
+  const firstMs = lines[0]?.line.atMs ?? Infinity;
+  const firstTexts = new Set(lines.flatMap(({ line }) => (line.atMs === firstMs ? line.text : [])));
+  return matches.filter(
+    ({ line }) => line.atMs < firstMs || (line.atMs === firstMs && !firstTexts.has(line.text)),
+  );
+};
+
+const mergedRows = new WeakMap<LogBuffer, WeakMap<LogBuffer, readonly LogRow[]>>();
+
+/** The rows of a log, and those matches of a search on its nodes that are older than what was read. */
+export const withOlderMatches = (buffer: LogBuffer, matches: LogBuffer): readonly LogRow[] => {
+  const cache = mergedRows.get(matches) ?? new WeakMap<LogBuffer, readonly LogRow[]>();
+  const cachedRows = cache.get(buffer);
+  if (cachedRows !== undefined) return cachedRows;
+  const linesBySource = Map.groupBy(linesIn(buffer.rows), sourceOf);
+  const olderRows = [...Map.groupBy(linesIn(matches.rows), sourceOf)].flatMap(([source, rows]) =>
+    matchesBefore(rows, linesBySource.get(source)),
+  );
+  const rows = [...olderRows, ...buffer.rows].sort(compareLogRows);
+  mergedRows.set(matches, cache.set(buffer, rows));
+  return rows;
+};

@@ -1,7 +1,7 @@
 /** Filters and searches the rows of a log. */
 import { RE2JS } from 're2js';
 import type { LogRow } from './log-types.ts';
-import { readableText } from './text.ts';
+import { shownLine } from './shown-line.ts';
 
 /** syslog: 0 emergency … 7 debug; 7 is everything. */
 export const EVERY_PRIORITY = 7;
@@ -69,19 +69,21 @@ export const matchRanges = (line: string, search: string): readonly (readonly [n
 /** Caches whether a row matches. RE2JS is slow, and the rows are filtered again with each new batch. */
 const matchCache = new WeakMap<RE2JS, WeakMap<LogRow, boolean>>();
 
-/** Whether the row is a line that matches. A line in JSON matches both as it was written and as it is shown. */
+/** Whether the row is a line that matches. It may match as it was written or as it is shown. */
 const matches = (regex: RE2JS | undefined, row: LogRow): boolean => {
   if (regex === undefined || row.kind !== 'line') return false;
   const cache = matchCache.get(regex) ?? new WeakMap<LogRow, boolean>();
   const isMatch =
-    cache.get(row) ?? [...new Set([row.line.text, readableText(row.line)])].some((text) => regex.test(text));
+    cache.get(row) ??
+    [...new Set([row.line.text, shownLine(row.line).text])].some((text) => regex.test(text));
   matchCache.set(regex, cache.set(row, isMatch));
   return isMatch;
 };
 
 const isVisible = (row: LogRow, { priority, search, isOnly }: LogFilter): boolean => {
   const { finder, excluders } = parseSearch(search);
-  if (row.kind === 'line' && row.line.priority > priority) return false;
+  if (row.kind === 'line' && priority < EVERY_PRIORITY && shownLine(row.line).severity > priority)
+    return false;
   return (!isOnly || !finder || matches(finder, row)) && !excluders.some((regex) => matches(regex, row));
 };
 

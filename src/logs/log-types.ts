@@ -27,6 +27,12 @@ export type LogEntry = {
 /** When an entry was written, by the clocks of its node. */
 export type EntryTime = Pick<LogEntry, 'atUs' | 'monotonicUs' | 'boot'>;
 
+/** The lines of a file that are older than `atUs` on the node's wall clock were not read. */
+export type FileCut = { readonly path: string; readonly atUs: number };
+
+/** A log file that was not read. `isDenied`: the account may not read it; otherwise the attempt has failed. */
+export type UnreadFile = { readonly path: string; readonly isDenied: boolean };
+
 /** The entries that one node has sent since the last batch, in its journal's order. */
 export type LogBatch = {
   readonly node: NodeName;
@@ -35,11 +41,15 @@ export type LogBatch = {
   readonly shed: number;
   /** The journal was reopened, and lines may be missing before these entries. */
   readonly gap?: boolean;
+  readonly cuts?: readonly FileCut[];
+  /** Replaces the node's earlier list. */
+  readonly unreadable?: readonly UnreadFile[];
 };
 
 export type LogMark =
   | { readonly kind: 'rebooted' }
   | { readonly kind: 'gap' }
+  | { readonly kind: 'cut'; readonly path: string }
   | { readonly kind: 'dropped'; readonly count: number };
 
 type RowPosition = {
@@ -75,6 +85,7 @@ export type LogTally = {
   readonly boot?: string;
   /** How far the node's wall clock is ahead of ours, ms; 0 when they agree, or when it is not known. */
   readonly skewMs: number;
+  readonly unreadable?: readonly UnreadFile[];
 };
 
 export type LogBuffer = {
@@ -85,13 +96,16 @@ export type LogBuffer = {
 };
 
 /**
- * `boot`: the current boot, followed live. `previous`: the boot before, read once. `run`: the current runs, followed
+ * `latest`: the newest lines, followed live. `previous`: the boot before, read once. `run`: the current runs, followed
  * live. `earlier`: lines up to a time, read once. `search`: unit and kernel lines that contain a text, read once.
  */
-export type LogMode = 'boot' | 'previous' | 'earlier' | 'run' | 'search';
+export type LogMode = 'latest' | 'previous' | 'earlier' | 'run' | 'search';
 
 /** How far back a search goes, unless the command line says otherwise. */
 export const SEARCH_HOURS = 24;
+
+/** How many old lines the log view reads from the journal of each node. */
+export const VIEW_LINES = 500;
 
 /** The part of a request that concerns one node. */
 export type LogPart = {
@@ -126,6 +140,8 @@ export type LogBatches = {
   readonly batches: readonly LogBatch[];
   /** Only the nodes whose source has changed. */
   readonly sources: ReadonlyMap<NodeName, LogSource>;
+  /** Set if these are the results of a search of the open log, for this text. */
+  readonly matchesOf?: string;
 };
 
 /** One journal message of systemd about a unit, or a boot of its host. `cut` marks that older records were not read. */

@@ -16,6 +16,8 @@ const WITH_LOGGER = [
   String.raw`[EFWI]\d{4} ${CLOCK} +\d+ [\w.-]+:\d+\]`,
   // Redis: "7:M 31 Dec 2026 07:54:44.123 #". etcd before 3.5: "C |".
   String.raw`\d+:[A-Z] \d\d \w{3} \d{4} ${CLOCK} [#*.-]|[CEWNID] \|`,
+  // The ordinary level of PostgreSQL, and that of PgBouncer, which is followed by a connection.
+  'LOG(?=:  | [CS]-0x)',
 ];
 
 /** The time, level, process and request context, which programs write before the message in any order. */
@@ -25,6 +27,8 @@ const SINGLE_FIELDS = [
   String.raw`\[\d+\]|\(\d+\)|\d+#\d+|\*\d+ |<\d+\.\d+\.\d+>|\[\w*:[a-z]+\]|\[pid [\w: ]+\]`,
   String.raw`\[-\]|\[[^\]]{0,60}[\da-f]{8}(?:-?[\da-f]{4}){3}[^\]]{0,300}\]`,
   String.raw`[^\s@]{1,64}@\S{1,64}(?= [A-Z]+: {2})|FastCGI sent in stderr: "|PHP message:`,
+  // The address of a connection in memory. That of a client is followed by the client, who changes with each line.
+  String.raw`C-0x[\da-f]{6,16}: \S{1,200}@\S{1,100}(?= )|(?:[a-z]-)?0x[\da-f]{6,16}:`,
   // The tag of a process or a session: "lmtp(alice)<98>:".
   String.raw`[\w/.-]{1,40}[([<]\S{0,120}[)\]>]:(?= \S+ \S)`,
   `Exception in thread "[^"]{0,80}"|Caused by:|PHP (?:Fatal|Parse) error: +(?:Uncaught )?`,

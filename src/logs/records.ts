@@ -249,6 +249,12 @@ const recordOf = (group: readonly Part[]): LogRecord | undefined => {
 export const recordsOf = (lines: readonly LogLine[]): readonly LogRecord[] =>
   groupLines(lines).flatMap((group) => recordOf(group) ?? []);
 
+/** All lines of the record that `line` belongs to, such as an error with its stack trace. Both are oldest first. */
+export const linesOfRecord = (lines: readonly LogLine[], line: LogLine): readonly LogLine[] =>
+  groupLines(lines)
+    .map((group) => group.map((part) => part.line))
+    .find((group) => group.includes(line)) ?? [line];
+
 /** Only this many lines are read from each end of a text. The exception of a trace is at one of its ends. */
 const READ_LINES = 200;
 

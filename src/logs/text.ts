@@ -2,9 +2,10 @@
 
 import { parseJson } from '../model/json.ts';
 import type { LogLine } from '../model/observation.ts';
+import { plural } from '../model/text/phrases.ts';
 import { sanitiseLine } from '../model/text/sanitise.ts';
 import { levelOf } from './error-line.ts';
-import { INFO, type LogMark, type LogRow, WARNING } from './log-types.ts';
+import { INFO, type LogMark, type LogRow, type UnreadFile, WARNING } from './log-types.ts';
 import { hasFields } from './message.ts';
 
 const PRIORITIES = ['emergency', 'alert', 'critical', 'error', 'warning', 'notice', 'info', 'debug'] as const;
@@ -67,9 +68,23 @@ export const markText = (node: string, mark: LogMark): string => {
       return `${node} rebooted`;
     case 'gap':
       return `log of ${node} interrupted: lines may be missing`;
+    case 'cut':
+      return `older lines of ${mark.path} on ${node} were not read`;
     case 'dropped':
       return `${mark.count} lines of ${node} dropped: too many at once`;
   }
+};
+
+/** Says which files were not read, and what to do; undefined if there are none. */
+export const unreadFilesProblem = ([first, ...others]: readonly UnreadFile[]) => {
+  if (first === undefined) return undefined;
+  const files = others.length === 0 ? first.path : `${first.path} and ${plural(others.length, 'other file')}`;
+  return first.isDenied
+    ? {
+        detail: `no permission to read ${files}`,
+        remedy: 'let the ssh account read it, usually with the group adm',
+      }
+    : { detail: `${files} could not be read`, remedy: 'try again' };
 };
 
 /** `2026-11-23T09:41:06.123Z node02 chainfire.service error: text`, or `-- node02 rebooted --`. */
@@ -79,16 +94,4 @@ export const rowLine = (row: LogRow): string => {
   const level = priority <= WARNING ? ` ${priorityLabel(priority)}:` : '';
   const writer = from === 'systemd' ? ' systemd:' : '';
   return `${new Date(atMs).toISOString()} ${row.node} ${unit}${level}${writer} ${text}`;
-};
-
-/** The quoted request line of the common log format and of HAProxy's. */
-const REQUEST_LINE = / ?"([A-Z]{3,7}) (?:https?:\/\/[^/ ]+)?(\/\S*) HTTP\/[\d.]+"/u;
-const BRACKETED_TIME = / \[\d\d\/[A-Z][a-z]{2}\/[\d:.]+(?: [+-]\d{4})?\]/u;
-
-/** Like `readableText`, for a line that will be clipped: a logged request begins with its method and path. */
-export const briefText = (line: LogLine): string => {
-  const [request, method, path] =
-    (BRACKETED_TIME.test(line.text) && !hasFields(line.text) && REQUEST_LINE.exec(line.text)) || [];
-  if (request === undefined) return readableText(line);
-  return `${method} ${path}  ${line.text.replace(request, '').replace(BRACKETED_TIME, '')}`;
 };

@@ -4,6 +4,7 @@ import { adHocCommand, type CustomCommand } from '../model/actions/custom-comman
 import type { RemotePageRequest } from '../model/remote-page.ts';
 import { customCommandTargets, customCommandTitle, runCustomCommand } from './custom-commands.ts';
 import type { EffectOf } from './effects.ts';
+import { withHistoryEntry } from './input-history.ts';
 import { type Outcome, withEffect, withUi } from './outcome.ts';
 import { withRemotePage } from './remote-page.ts';
 import { markableIds } from './resolve-target.ts';
@@ -34,7 +35,11 @@ export const typedCommandLine = ({ ui: { commandLine } }: AppState): CommandLine
 };
 
 export const planAdHoc = (state: AppState, { text, targets }: CommandLine): Outcome =>
-  runCustomCommand(withCommandLine(state), adHocCommand(text), targets);
+  runCustomCommand(
+    withCommandLine(withHistoryEntry(state, 'commandLine', text)),
+    adHocCommand(text),
+    targets,
+  );
 
 /** Runs the confirmed plan, and opens its output page. The marks stay, because another command often follows. */
 export const runAdHoc = (state: AppState, command: CustomCommand, run: EffectOf<'run-plan'>): Outcome => {

@@ -1,6 +1,7 @@
 /** Defines the effects: the I/O that the store asks the rest of the program to do. */
 
-import type { LogRequest } from '../logs/log-types.ts';
+import type { LogPart, LogRequest } from '../logs/log-types.ts';
+import type { Cluster } from '../model/cluster.ts';
 import type { NodeName } from '../model/inventory.ts';
 import type { MaintenanceRequest } from '../model/maintenance-schema.ts';
 import type { RemotePageRequest } from '../model/remote-page.ts';
@@ -57,6 +58,8 @@ export type Effect =
   | { readonly kind: 'control-rollout'; readonly id: string; readonly how: 'pause' | 'resume' | 'abort' }
   /** Reads these journals instead of the previous ones; answered with repeated `logs` events. */
   | { readonly kind: 'open-logs'; readonly request: LogRequest }
+  /** Lets the nodes search the open log for older matches; answered with `logs` events. */
+  | { readonly kind: 'search-open-log'; readonly parts: readonly LogPart[]; readonly text: string }
   | { readonly kind: 'close-logs' }
   /** Reads the lines of a page from the nodes; answered with the event `remote-page`. */
   | { readonly kind: 'read-remote-page'; readonly request: RemotePageRequest }
@@ -71,8 +74,10 @@ export type Effect =
   | { readonly kind: 'log-in' }
   /** Shows plain text without control characters in the operator's pager; answered with the event `returned`. */
   | { readonly kind: 'page'; readonly title: string; readonly text: string }
-  /** Copies one line to the operator's clipboard (OSC 52). */
-  | { readonly kind: 'copy'; readonly text: string };
+  /** Copies lines of plain text to the operator's clipboard (OSC 52). */
+  | { readonly kind: 'copy'; readonly text: string }
+  /** Copies what `status` says about the faults of this cluster. */
+  | { readonly kind: 'copy-diagnosis'; readonly cluster: Cluster };
 
 export type EffectOf<Kind extends Effect['kind']> = Extract<Effect, { readonly kind: Kind }>;
 

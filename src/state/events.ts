@@ -11,7 +11,8 @@ import type { RemotePage } from '../model/remote-page.ts';
 import type { Rollout, RolloutPlan } from '../model/rollout.ts';
 import type { Topology } from '../model/topology.ts';
 import type { Command } from './keys/bindings.ts';
-import type { AppState, IgnoredKeys, Mode, Notice, NoticeTone, ResourceId, Ui } from './state.ts';
+import type { MainView } from './main-views.ts';
+import type { AppState, IgnoredKeys, Mode, Notice, NoticeTone, PaneTab, ResourceId, Ui } from './state.ts';
 
 /** The command or the navigation that a palette entry stands for. */
 export type PaletteChoice =
@@ -21,6 +22,13 @@ export type PaletteChoice =
   | { readonly kind: 'go'; readonly to: ResourceId }
   /** Shows the moment at this time of day, ms since midnight. */
   | { readonly kind: 'travel'; readonly ofDayMs: number };
+
+/** What the operator has clicked on. `scroll` is the first visible row of the list. */
+export type ClickTarget =
+  | { readonly kind: 'row'; readonly id: ResourceId; readonly scroll: number }
+  | { readonly kind: 'log-row'; readonly seq: number }
+  | { readonly kind: 'pane-tab'; readonly tab: PaneTab }
+  | { readonly kind: 'view'; readonly view: MainView };
 
 /** The parts of the state that a recording holds for one moment. */
 type RecordedMoment = Pick<
@@ -118,7 +126,12 @@ export type AppEvent =
   | { readonly kind: 'command'; readonly command: Command }
   /** Moves the palette's cursor to this entry. */
   | { readonly kind: 'palette-at'; readonly id: string }
-  | { readonly kind: 'chosen'; readonly choice: PaletteChoice }
+  /** Replaces the palette's text with an earlier choice. */
+  | { readonly kind: 'palette-recall'; readonly text: string }
+  /** `text` is that of the entry, for the history. */
+  | { readonly kind: 'chosen'; readonly choice: PaletteChoice; readonly text?: string }
+  | { readonly kind: 'clicked'; readonly target: ClickTarget }
+  | { readonly kind: 'wheel'; readonly direction: 1 | -1 }
   /** A key was pressed that is off now; `reason` says why. */
   | { readonly kind: 'refused'; readonly reason: string }
   /** Typed text for the open input or dialog, without control characters. */

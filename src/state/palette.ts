@@ -8,7 +8,7 @@ import type { Command } from './keys/bindings.ts';
 import { runCommand } from './keys/run-command.ts';
 import { selectId } from './move.ts';
 import { type Outcome, outcomeOf, pushView, type StateChange, withTopView, withUi } from './outcome.ts';
-import { rowIds } from './rows.ts';
+import { rowIds, selectedRow } from './rows.ts';
 import { parentOf } from './selection.ts';
 import { type AppState, frameOf, type ResourceId, topFrame, type ViewId } from './state.ts';
 import { withFold } from './tree-folding.ts';
@@ -59,6 +59,18 @@ const showRowOf = (state: AppState, id: ResourceId): AppState | undefined => {
 /** Moves the cursor to the row. Opens the detail page instead if there is no row, as for an unlisted boot step. */
 export const goTo = (state: AppState, id: ResourceId): AppState =>
   showRowOf(state, id) ?? withDetailOf(state, id);
+
+/** Puts the cursor back on its row if the change to `after`, such as a cleared filter, has moved it within the view. */
+export const keepSelection = (before: AppState, after: AppState): AppState => {
+  const id = selectedRow(before);
+  const { view } = topFrame(before.ui);
+  if (id === undefined || topFrame(after.ui).view !== view || selectedRow(after) === id) return after;
+  return (
+    selectIfListed(after, id) ??
+    (view === 'tree' || view === 'nodes' ? showRowOf(after, id) : undefined) ??
+    after
+  );
+};
 
 /** The state with the detail page of `id` on top: commands then apply to `id`. */
 export const withDetailOf = (state: AppState, id: ResourceId): AppState =>

@@ -14,19 +14,22 @@ import { expectedTargets, serviceByName } from '../model/topology/graph.ts';
 import { autoSwitchBootView, cancelBootAutoClose } from './auto-boot.ts';
 import { afterQuiet, dialogWithNewPlan, initialReasonField, withDialogFields } from './dialog.ts';
 import type { AppEvent, EventOf } from './events.ts';
+import { withHistoryEntry } from './input-history.ts';
+import type { Command } from './keys/bindings.ts';
+import { runClick, runWheel } from './keys/mouse.ts';
 import { runCommand } from './keys/run-command.ts';
 import { addLogBatches, closeLogs, reopenLogs } from './logs/reduce.ts';
 import { maintenanceExpiryNotice } from './maintenance.ts';
 import { pinCursorIfUsed } from './move.ts';
 import { type Outcome, outcomeOf, type StateChange, withTopView, withUi } from './outcome.ts';
-import { runChoice } from './palette.ts';
+import { keepSelection, runChoice } from './palette.ts';
 import { withLaterEvents, withViewSettings } from './past.ts';
 import { withHeaderHistory } from './progress-banner.ts';
 import { resolveTarget } from './resolve-target.ts';
 import { rowIds } from './rows.ts';
 import { cursorIndex, scrollToShow } from './selection.ts';
 import { type AppState, type Dialog, type NoticeTone, topFrame } from './state.ts';
-import { typeText } from './text-input.ts';
+import { editText, typeText } from './text-input.ts';
 import { withTrends } from './trends.ts';
 
 export const EVENTS_KEPT = 1000;
@@ -123,9 +126,17 @@ export const reduce = (state: AppState, event: AppEvent): Outcome => outcomeOf(a
 const apply = (state: AppState, event: AppEvent): StateChange => {
   switch (event.kind) {
     case 'command':
-      return runKeyCommand(state, (current) => runCommand(current, event.command));
+      return runKeyCommand(state, (current) => runKey(current, event.command));
     case 'chosen':
-      return runKeyCommand(state, (current) => runChoice(current, event.choice));
+      return runKeyCommand(state, (current) =>
+        runChoice(withHistoryEntry(current, 'palette', event.text), event.choice),
+      );
+    case 'clicked':
+      return runKeyCommand(state, (current) => runClick(current, event.target));
+    case 'wheel':
+      return runKeyCommand(state, (current) => runWheel(current, event.direction));
+    case 'palette-recall':
+      return editText(state, () => event.text);
     case 'esc-undone':
       return undoEsc(state, event.before);
     case 'observed': {
@@ -171,7 +182,7 @@ const apply = (state: AppState, event: AppEvent): StateChange => {
         : state;
     }
     case 'logs':
-      return addLogBatches(state, event.update);
+      return withNoticeOf(outcomeOf(addLogBatches(state, event.update)));
     case 'remote-page':
       // Another page may have been opened in the meantime.
       return event.remotePage.request === state.remotePage?.request
@@ -245,6 +256,16 @@ const applyMoment = (state: AppState, { moment, isHeld }: EventOf<'moment'>): Ap
   });
 };
 
+/** The commands of Esc. They may clear a filter or an order, after which the next key must not act on another row. */
+const KEEP_SELECTION: readonly Command[] = ['back', 'close', 'text-drop'];
+
+const runKey = (state: AppState, command: Command): Outcome => {
+  const outcome = outcomeOf(runCommand(state, command));
+  return KEEP_SELECTION.includes(command)
+    ? { ...outcome, state: keepSelection(state, outcome.state) }
+    : outcome;
+};
+
 /** Runs a key's command. Every key first removes the notice, because the notice covers the list of keys. */
 const runKeyCommand = (state: AppState, run: (state: AppState) => StateChange): Outcome => {
   const cleared = withUi(cancelBootAutoClose(state), {
@@ -253,12 +274,13 @@ const runKeyCommand = (state: AppState, run: (state: AppState) => StateChange): 
     isMoving: false,
   });
   const outcome = closeLogs(outcomeOf(run(cleared)));
-  const next = pinCursorIfUsed(state, outcome);
-  return {
-    ...outcome,
-    state: outcome.notice === undefined ? next : withNotice(next, outcome.notice, 'info'),
-  };
+  return withNoticeOf({ ...outcome, state: pinCursorIfUsed(state, outcome) });
 };
+
+const withNoticeOf = (outcome: Outcome): Outcome =>
+  outcome.notice === undefined
+    ? outcome
+    : { ...outcome, state: withNotice(outcome.state, outcome.notice, 'info') };
 
 /** Creates the confirmation of a plan. If the console has chosen the target below the selected row, it says why. */
 const dialogOf = (state: AppState, { plan, recent = [] }: EventOf<'planned'>): Dialog => {

@@ -5,6 +5,7 @@
  */
 
 import { reasonText } from '../diagnose/reasons/text.ts';
+import { frontTraffic } from '../diagnose/signals/requests.ts';
 import {
   isOperatorActionEvent,
   mergeEventsByTime,
@@ -16,7 +17,7 @@ import { type OperatorAction, operatorActionsOf } from '../history/incident/oper
 import type { Action, ActionTarget } from '../model/action.ts';
 import { targetName } from '../model/actions/action-name.ts';
 import { actionsOf, singleActionOf } from '../model/actions/rollouts.ts';
-import type { ClusterEvent, InstanceState, NodeState } from '../model/cluster.ts';
+import type { Cluster, ClusterEvent, InstanceState, NodeState } from '../model/cluster.ts';
 import type { NodeName } from '../model/inventory.ts';
 import { instanceAt, nodeByName } from '../model/lookup.ts';
 import { parseResourceRef } from '../model/resource-ref.ts';
@@ -35,7 +36,7 @@ import {
 } from './derived.ts';
 import { hostFigures, instanceFiguresOf, sortByFigure } from './figures.ts';
 import { groupNodes, type NodeGroup } from './node-groups.ts';
-import { cursorIndex } from './selection.ts';
+import { cursorIndex, parentOf } from './selection.ts';
 import {
   type AppState,
   type DisplayedData,
@@ -266,18 +267,28 @@ export const rowIds = (state: AppState, frame: ViewState): readonly ResourceId[]
   }
 };
 
+/** The row of the cause or, without one, of the service that users call. */
+const mostRelevantRow = (rows: readonly TreeRow[], cluster: Cluster): TreeRow | undefined => {
+  const cause = causeRow(rows, cluster);
+  if (cause !== undefined) return cause;
+  const front = frontTraffic(cluster);
+  const hasRequests = front?.all.some(({ perSecond, totals }) => perSecond > 0 || totals?.requests);
+  const isFront = ({ id }: TreeRow): boolean => (parentOf(id) ?? id) === `service:${front?.service}`;
+  return hasRequests ? rows.find(isFront) : undefined;
+};
+
 /**
- * Returns the id of the row under the cursor. Until the operator moves it, the cursor follows the cause in the
- * unfiltered tree, and the slowest node in the boot view.
+ * Returns the id of the row under the cursor. Until the operator moves it, the cursor follows the most relevant row of
+ * the unfiltered tree, and the slowest node in the boot view.
  */
 export const selectedRow = (state: AppState): ResourceId | undefined => {
   const frame = topFrame(state.ui);
   const ids = rowIds(state, frame);
   const isFollowing = frame.view === 'tree' && frame.anchor === undefined && state.ui.filter.text === '';
-  const cause = isFollowing ? causeRow(treeRowsOf(state), displayedData(state).cluster) : undefined;
+  const followed = isFollowing ? mostRelevantRow(treeRowsOf(state), displayedData(state).cluster) : undefined;
   const slowestNodeId =
     frame.view === 'first-boot' && frame.anchor === undefined ? slowestNodeRowId(state) : undefined;
-  return cause?.id ?? slowestNodeId ?? ids[cursorIndex(ids, frame.anchor)];
+  return followed?.id ?? slowestNodeId ?? ids[cursorIndex(ids, frame.anchor)];
 };
 
 /** Builds a selector for the row under the cursor. It returns undefined while another view is on the screen. */

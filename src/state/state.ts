@@ -171,7 +171,12 @@ type Palette = {
 };
 
 /** The input of an ad hoc command. Its nodes are fixed when it opens, because the cursor may move by itself. */
-export type CommandLine = { readonly text: string; readonly targets: readonly ActionTarget[] };
+export type CommandLine = {
+  readonly text: string;
+  readonly targets: readonly ActionTarget[];
+  /** What was being typed before an earlier command was recalled. */
+  readonly draft?: string;
+};
 
 type TreeMode = 'levels' | 'dependencies';
 
@@ -201,6 +206,8 @@ export type Ui = {
   readonly dialog: Dialog | undefined;
   readonly palette: Palette | undefined;
   readonly commandLine?: CommandLine;
+  /** What was entered before, newest first. */
+  readonly history: Readonly<Record<'palette' | 'commandLine', readonly string[]>>;
   readonly notice: Notice | undefined;
   /** Ids of ended actions whose end the operator has acknowledged. */
   readonly acknowledged: ReadonlySet<string>;
@@ -229,6 +236,8 @@ export type Mode = {
   /** Every action requires a reason. */
   readonly needsReason?: boolean;
   readonly keys?: KeyMap;
+  /** The terminal reports clicks and the wheel. */
+  readonly hasMouse?: boolean;
   readonly commands?: readonly CustomCommand[];
   /** Names the environment in a label that is always visible: "PRODUCTION". */
   readonly banner?: string;

@@ -52,6 +52,7 @@ export const initialState = (init: AppInit): AppState => {
       autoBoot: 'due',
       dialog: undefined,
       palette: undefined,
+      history: { palette: [], commandLine: [] },
       notice: undefined,
       acknowledged: new Set(),
       isTerminalHandedOver: false,

@@ -29,7 +29,7 @@ export const editText = (state: AppState, edit: (text: string) => string): AppSt
   }
   const search = state.logs?.search;
   if (search?.typing)
-    return withLogs(state, { search: { ...search, text: edit(search.text) }, matchSeq: undefined });
+    return withLogs(state, { search: { ...search, text: edit(search.text) }, selectedSeq: undefined });
   if (!filter.editing) return state;
   return withUi(state, { filter: { ...filter, text: edit(filter.text) } });
 };

@@ -50,10 +50,10 @@ export const resetSort = (state: AppState): AppState =>
 
 /**
  * Goes one step back by closing the top view. On the home view, it does the first of these that applies: acknowledge
- * ended actions, clear the marks, clear the filter, reset the order, or let the cursor follow the cause again.
+ * ended actions, clear the marks, clear the filter, or reset the order.
  */
 export const stepBack = (before: AppState): AppState => {
-  const [home, ...upperViews] = before.ui.stack;
+  const [, ...upperViews] = before.ui.stack;
   const topView = upperViews.at(-1);
   const state = topView === undefined ? acknowledgeAllResults(before) : acknowledgeSelectedResult(before);
   // On one host, the tree is not the home view.
@@ -62,10 +62,7 @@ export const stepBack = (before: AppState): AppState => {
   if (state !== before) return state;
   if (state.ui.marks.size > 0) return withUi(state, { marks: new Set() });
   if (state.ui.filter.text !== '') return withUi(state, { filter: { text: '', editing: false } });
-  if (home.sort !== undefined) return resetSort(state);
-  // In the past, the key returns to the present instead.
-  if (home.anchor === undefined || state.mode.source === 'past') return state;
-  return withUi(state, { stack: [{ ...home, anchor: undefined }] });
+  return resetSort(state);
 };
 
 const rememberedViews = (ui: Ui): Ui['remembered'] => {

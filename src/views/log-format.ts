@@ -3,16 +3,18 @@
 import type { Tone } from '../hooks/screen/theme.ts';
 import { skewMsOf } from '../logs/align-clocks.ts';
 import { ERROR, WARNING } from '../logs/log-types.ts';
+import { shownLine } from '../logs/shown-line.ts';
 import type { NodeName } from '../model/inventory.ts';
 import type { LogLine } from '../model/observation.ts';
 import { formatAge, formatClock } from '../model/text/durations.ts';
 import { wallMs } from '../model/text/time-zone.ts';
 import { type AppState, displayedData } from '../state/state.ts';
 
-/** Returns the colour of a line by its syslog priority. Only errors and warnings are coloured. */
-export const logTone = ({ priority }: LogLine): Tone => {
-  if (priority <= ERROR) return 'down';
-  return priority === WARNING ? 'degraded' : 'plain';
+/** Returns the colour of a line. Only errors and warnings are coloured. */
+export const logTone = (line: LogLine): Tone => {
+  const { severity } = shownLine(line);
+  if (severity <= ERROR) return 'down';
+  return severity === WARNING ? 'degraded' : 'plain';
 };
 
 /** In the operator's time zone: "14:02:31", or "20 Nov 14:02:31" if it is not of today. */

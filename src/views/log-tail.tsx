@@ -2,7 +2,7 @@
 
 import { useAppState, useSelector } from '../hooks/use-store.ts';
 import { useViewport } from '../hooks/use-viewport.ts';
-import { briefText } from '../logs/text.ts';
+import { shownText } from '../logs/shown-line.ts';
 import type { NodeName } from '../model/inventory.ts';
 import type { LogLine } from '../model/observation.ts';
 import { parseResourceRef } from '../model/resource-ref.ts';
@@ -51,7 +51,7 @@ export const LogLines = ({ lines }: { readonly lines: readonly SourcedLine[] }) 
       tone: 'faint',
       cell: ({ source }) => source,
     },
-    { tone: logTone, cell: (line) => `${briefText(line)}${line.isTrace ? ' (stack trace folded)' : ''}` },
+    { tone: logTone, cell: (line) => `${shownText(line)}${line.isTrace ? ' (stack trace folded)' : ''}` },
   ];
   return <StaticTable columns={columns} items={lines} />;
 };
@@ -82,7 +82,7 @@ export const LogTail = ({ scope }: ScopeProps) => {
     parseResourceRef(scope.subject)?.kind !== 'level';
   const lineCount = rows - Number(hasHint);
   const nodeLimitText =
-    nodesIn(scope.instances).length > LOG_NODES_MAX ? `more than ${LOG_NODES_MAX} nodes, ` : '';
+    nodesIn(scope.instances).length > LOG_NODES_MAX ? ` of more than ${LOG_NODES_MAX} nodes` : '';
   const [firstInstance] = instances;
   const sourceKey = sourceKeyFor(instances);
   const lines = instances
@@ -106,7 +106,7 @@ export const LogTail = ({ scope }: ScopeProps) => {
       <LogLines lines={lines} />
       {hasHint && (
         <Row paddingLeft={1}>
-          <KeyHint command="logs">{`also shows ${nodeLimitText}log files, health checks and addresses.`}</KeyHint>
+          <KeyHint command="logs">{`opens the whole log${nodeLimitText}.`}</KeyHint>
         </Row>
       )}
     </Stack>

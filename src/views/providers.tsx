@@ -1,7 +1,8 @@
-/** Provides the contexts that every component needs: the store, the theme and the handler for rendering errors. */
+/** Provides the contexts that every component needs: the store, the theme, the click areas and the error handler. */
 
 import { type PropsWithChildren, useMemo } from 'react';
 import type { Theme } from '../hooks/screen/theme.ts';
+import { ClickAreasContext } from '../hooks/use-click.ts';
 import { StoreContext } from '../hooks/use-store.ts';
 import { ThemeContext } from '../hooks/use-theme.ts';
 import { createRenderStores } from '../state/should-render.ts';
@@ -17,7 +18,9 @@ type Props = PropsWithChildren<{
 export const Providers = ({ store, theme, onDrawError, children }: Props) => (
   <StoreContext value={useMemo(() => createRenderStores(store), [store])}>
     <ThemeContext value={theme}>
-      <DrawErrorContext value={onDrawError}>{children}</DrawErrorContext>
+      <ClickAreasContext value={useMemo(() => new Set(), [])}>
+        <DrawErrorContext value={onDrawError}>{children}</DrawErrorContext>
+      </ClickAreasContext>
     </ThemeContext>
   </StoreContext>
 );

@@ -76,12 +76,13 @@ export const openTestBash = async (cluster: Configured) => {
   return { ...session, untilRestored };
 };
 
-/** The normal screen and the cursor are shown, long lines wrap, and pasted text is not bracketed. */
+/** The normal screen and the cursor are shown, long lines wrap, the mouse is free, and pasted text is not bracketed. */
 export const expectNormalScreen = (session: ProcessSession): void => {
   expect([session.isAlternateScreen(), session.isCursorVisible()]).toEqual([false, true]);
   const lastSwitch = (mode: number) =>
     [...session.output().matchAll(new RegExp(`\\u001b\\[\\?${mode}([hl])`, 'gu'))].at(-1)?.[1];
   expect(lastSwitch(7)).not.toBe('l');
+  expect([lastSwitch(1000), lastSwitch(1006)]).not.toContain('h');
   // bash brackets pasted text itself.
   if (!session.text().includes('shell>')) expect(lastSwitch(2004)).not.toBe('h');
 };

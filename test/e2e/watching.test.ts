@@ -68,8 +68,8 @@ describe('the console', () => {
       { phase: 'outcome', outcome: 'succeeded', exitCode: 0 },
     ]);
     expect([session.isAlternateScreen(), session.isCursorVisible()]).toEqual([false, true]);
-    // The codes that switch on mouse reports. Mode 1007 only turns the wheel into arrow keys.
-    expect(session.output()).not.toMatch(/\u001b\[\?(?:9|100[0-6]|101[56])h/u);
+    // Mouse reports were switched on, and off again.
+    expect(session.output().match(/(?<=\u001b\[\?1000)[hl]/gu)).toEqual(['h', 'l']);
   });
 
   it('an open log continues after the ssh settings change and can be shown in the pager, and unused ssh clients are closed', async () => {

@@ -11,9 +11,9 @@ const ESCAPE =
   '\\u001b(?:\\[[0-?]*[ -/]*[@-~]?|[\\]PX^_][^\\u0007\\u001b\\u009c]*(?:\\u0007|\\u001b\\\\|\\u009c)?|[ -/]*[0-~]?)';
 const TOKENS = new RegExp(`[^${UNPRINTABLE}]+|[\\r\\n]+|(?<foreign>${ESCAPE}|.)`, 'gsu');
 
-/** Cursor movements, erasing, and the modes of a full screen: wrapping, cursor, alternate screen, paste, synchronised output. */
+/** Cursor movements, erasing, and the modes of a full screen: wrapping, cursor, mouse, alternate screen, paste, synchronised output. */
 const ALLOWED_CONTROLS =
-  /^\u001b\[(?:\d*[ABCDEFGK]|J|\d*(?:;\d*)?H|\?(?:7|25|1007|1049|2004|2026)[hl]|\?1007[rs])$/u;
+  /^\u001b\[(?:\d*[ABCDEFGK]|J|\d*(?:;\d*)?H|\?(?:7|25|1000|1006|1007|1049|2004|2026)[hl]|\?1007[rs])$/u;
 /** Colours, bold, dim, italic, underlined and reversed. The console never writes text that blinks or is concealed. */
 const COLOURS =
   /^\u001b\[(?:(?:[012347]|2[2347]|[34][0-79]|(?:9|10)[0-7]|[34]8;(?:5;\d{1,3}|2;\d{1,3};\d{1,3};\d{1,3}))(?:;|(?=m)))*m$/u;

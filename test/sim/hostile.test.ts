@@ -45,7 +45,7 @@ it('shows the texts of systemd, of the journal and of health checks without thei
   const { foreign, copied } = readTerminal(screen.output());
   expect(foreign).toEqual([]);
   expect(copied.join()).toContain('LIVE');
-  expect(unprintable(copied.join())).toEqual([]);
+  expect(unprintable(copied.join().replaceAll('\n', ''))).toEqual([]);
   await screen.stop();
 
   for (const args of [['status'], ['status', '--json'], ['logs', 'k8shost'], ['logs', 'k8shost', '--json']]) {

@@ -28,7 +28,7 @@ describe('the console', () => {
     configure(NEW_SSH_SETTINGS);
     await screen.until('the new configuration is now in effect');
     await onNode('node02', 'sudo systemctl kill -s SEGV fiberlb');
-    const page = await screen.until(/ \d\d:\d\d:\d\d {2}fiberlb.service: Main process exited/u);
+    const page = await screen.until(/ \d\d:\d\d:\d\d {2}(?:\w+ )?Main process exited/u);
     expect(page.match(/listening on :9092/gu)).toHaveLength(1);
   });
 
@@ -39,14 +39,14 @@ describe('the console', () => {
     await screen.press('p');
     await onNode('node02', 'sudo systemctl kill -s SEGV chainfire');
     expect(await screen.until(/paused, [1-9]\d* new/u)).not.toContain('Failed with result');
-    expect(await screen.press('G')).toMatch(/following.*warning chainfire\.service: Failed with result/su);
+    expect(await screen.press('G')).toMatch(/following.*warning Failed with result/su);
     await screen.press('v', 'v', 'v', 'v');
-    expect(await screen.until('error+ · following')).not.toContain('listening on');
+    expect(await screen.until('error+ (v) · following')).not.toContain('listening on');
     await screen.press('v', ...paletteKeys('previous boot'));
     await screen.until(/node02 +no journal of the boot before is kept/u);
-    await screen.press(...paletteKeys('this boot'), ...paletteKeys('this run'));
+    await screen.press(...paletteKeys('latest lines'), ...paletteKeys('this run'));
     await screen.until('current run · following');
-    await screen.press(...paletteKeys('whole boot'));
+    await screen.press(...paletteKeys('whole log'));
     await screen.until('listening on :2379');
     expect(await screen.press('/', 'listening', 'enter')).toMatch(
       /\/listening: \d+.*❯[\d:.]+ listening on/su,
@@ -130,6 +130,8 @@ describe('plasmatop logs', () => {
 
   it.each([
     [['node01', '-b', '-1'], 3, /^[^\n]*node01: no journal of the boot before is kept/u],
+    [['iam', '--since', '-999d', '--until', '900 days ago'], 0, /^$/u],
+    [['iam', '-f', '--until', 'now'], EXIT.usage, /--until does not go with -f/u],
     [['chainfir'], EXIT.usage, /did you mean chainfire\?/u],
     [
       ['iam', '--node', 'node02', '-n', '1', '--json'],

@@ -174,3 +174,28 @@ it('reports the causal chain from slow requests through each service to a CPU qu
     },
   ]);
 });
+
+it('reports on a named service, whose state decides the exit code', async () => {
+  const { run, onNode } = simulate();
+  await onNode('node02', 'sudo systemctl stop fiberlb');
+  expect(await run('status', 'fiberlb')).toMatchObject({
+    exitCode: 1,
+    stdout: expect.stringMatching(
+      /^SERVICE.*\nfiberlb +node01 +ok +active \(running\).*\nfiberlb +node02 +down.*FiberLB/su,
+    ),
+  });
+  const exitCodeOf = async (...args: string[]) => (await run('status', ...args)).exitCode;
+  expect([
+    await exitCodeOf('iam'),
+    await exitCodeOf('fiberlb@node02'),
+    await exitCodeOf('node01', 'fiberlb'),
+  ]).toEqual([0, 2, 0]);
+  const json = JSON.parse((await run('status', 'iam', '--json')).stdout);
+  expect([schemaErrors(json), json.verdict, json.services.length, json.instances.length]).toEqual([
+    [],
+    'ok',
+    1,
+    3,
+  ]);
+  expect((await run('status', 'fiberl')).stderr).toContain('did you mean fiberlb?');
+});

@@ -2,9 +2,11 @@
  * Tests the monitoring of user requests: requests that fail while every unit runs, and their effect on the outcome of
  * actions. The whole program runs against the simulated demo cluster in virtual time.
  */
+
 import { expect, it } from 'vitest';
 import { paletteKeys } from '../helpers/keys.ts';
 import { HEALTHY, READY_FOR_YES } from '../helpers/screen-text.ts';
+import { readTerminal } from '../helpers/terminal-bytes.ts';
 import { simulate } from './harness/simulated.ts';
 
 const FAILING_REQUESTS_HEADLINE =
@@ -34,11 +36,14 @@ it('reports failing requests in the console and in status, and their recovery af
   await screen.until(HEALTHY);
 });
 
-it('the restart key, :copy, status and report all treat an instance with failing requests as degraded', async () => {
+it('the restart key, the copy key, status and report all treat an instance with failing requests as degraded', async () => {
   const cluster = simulate({ scenario: 'failing-requests' });
   const screen = await cluster.open();
   await screen.until(/❯.*fiberlb.*degraded/u);
-  expect(await screen.press(...paletteKeys('copy'))).toMatch(/copied: fiberlb.* degraded/u);
+  expect(await screen.press('c')).toContain('Copied the diagnosis.');
+  expect(readTerminal(screen.output()).copied).toEqual([
+    expect.stringMatching(/FiberLB.*\n.*requests fail/su),
+  ]);
   await screen.press('r');
   expect(await screen.until(READY_FOR_YES)).toContain('Restart fiberlb on node02?');
 

@@ -86,7 +86,7 @@ const LEAVE_ALT_SCREEN = '\u001b[?1049l';
 /**
  * Hides the cursor and disables wrapping. Terminals disagree on the width of some characters; without wrapping, a line
  * that is too long does not shift the other rows. Mode 1007 makes the mouse wheel send arrow keys on the alternate
- * screen. Unlike mouse reporting, it leaves text selection to the terminal. Its previous value is saved and restored; a
+ * screen. It applies while mouse reports are off. Its previous value is saved and restored; a
  * terminal that cannot do that keeps it on.
  */
 const SCREEN_ON = '\u001b[?25l\u001b[?7l\u001b[?1007s\u001b[?1007h';

@@ -59,7 +59,7 @@ const checkSwitch = (
 const isValueMissing = ({ value, inlineValue }: FlagToken, type: ValueType<unknown>): boolean => {
   if (value === undefined) return true;
   if (inlineValue) return value === '';
-  if (type.negative && INTEGER.test(value)) return false;
+  if (type.negative && /^-\d/u.test(value)) return false;
   return value.startsWith('-') && value !== '-';
 };
 
@@ -104,4 +104,14 @@ export const checkArguments = (argv: readonly string[], flags: Flags, command: C
       throw refusal(`"${argument}" has a dash without a flag`, `Remove the dash. ${seeHelp(command)}`);
     }
   }
+};
+
+/** Joins `--since -1h` to one argument, because meow would read the value as flags. */
+export const withNegativeValuesAttached = (argv: readonly string[], flags: Flags): readonly string[] => {
+  const joined = [...argv];
+  for (const token of tokenise(argv, flags).toReversed()) {
+    if (token.kind === 'option' && !token.inlineValue && /^-\d/u.test(token.value ?? ''))
+      joined.splice(token.index, 2, `--${token.name}=${token.value}`);
+  }
+  return joined;
 };

@@ -1,6 +1,7 @@
 /** Defines what a flag is, the types of its value, and the flags that several commands share. */
 import { suggestName } from '../../config/topology/names.ts';
-import { parseDuration, parsePastTime } from '../../model/text/clock-time.ts';
+import { parseDuration } from '../../model/text/clock-time.ts';
+import { type PastTime, parsePastTime } from '../../model/text/past-time.ts';
 import { MAIN_VIEWS } from '../../state/main-views.ts';
 
 /** One row of a two-column table in the help. */
@@ -15,7 +16,7 @@ export type ValueType<Value> = {
   readonly placeholder: string;
   readonly read: (input: string) => Value | InvalidValue;
   readonly completions?: Completions;
-  /** The value may be a negative number, which otherwise looks like a flag. */
+  /** The value may begin with a minus sign and a digit, which otherwise looks like a flag. */
   readonly negative?: true;
 };
 
@@ -100,21 +101,23 @@ export const duration: ValueType<number> = {
 };
 
 /** A past time such as `2h` or `today`, parsed to a function of the current time. Both are ms since the epoch. */
-export const time: ValueType<(nowMs: number) => number> = {
+export const time: ValueType<PastTime> = {
   placeholder: 'WHEN',
   read: (input) =>
     parsePastTime(input) ??
-    new InvalidValue('a time', 'Write it like 2h, 1h30m, today or "2026-11-23 09:41".'),
+    new InvalidValue('a time', 'Write it like 2h, "1 hour ago", today, 09:41 or "2026-11-23 09:41".'),
+  negative: true,
 };
 
 /** The section of the help for a command with a flag of the type `time`. */
 export const TIME_FORMATS_HELP = {
-  title: 'Times for --since',
+  title: 'Times, as for journalctl',
   rows: [
-    ['2h, 30m, 7d, 1h30m', 'that long ago'],
-    ['today, yesterday, 2026-11-23', 'from that day on, local time'],
-    ['09:30', 'from that time today, or yesterday if it is still to come'],
-    ['2026-11-23T09:30', 'from that minute on, local time; with a Z at its end, UTC'],
+    ['2h, -1h30m, "3 days ago"', 'that long ago'],
+    ['now, today, yesterday', 'this moment, or the start of that day'],
+    ['09:30', 'that time today, or yesterday if it is still to come'],
+    ['2026-11-23 [09:30[:15]]', 'local time, unless UTC, Z or an offset such as +01:00 follows'],
+    ['@1795426200', 'seconds since 1970'],
   ],
 } as const;
 

@@ -2,7 +2,7 @@
 import { nearestName } from '../../config/topology/names.ts';
 import { commandFor, isVerb } from '../../model/actions/verbs.ts';
 import { type Command, refusal } from '../command.ts';
-import { checkArguments, seeHelp, tokenise } from './check-arguments.ts';
+import { checkArguments, seeHelp, tokenise, withNegativeValuesAttached } from './check-arguments.ts';
 import { type Flag, type Flags, globalFlags, InvalidValue, nodeArguments, type ValueType } from './flags.ts';
 import { COMMANDS, type CommandName, isCommand, loadCommand } from './list.ts';
 
@@ -187,7 +187,7 @@ export const parseCommandLine = async (argv: readonly string[]): Promise<Invocat
 
   const flags = allFlags(command);
   checkArguments(argv, flags, name);
-  const parsed = await parseWithMeow(argv, flags);
+  const parsed = await parseWithMeow(withNegativeValuesAttached(argv, flags), flags);
   if (parsed.flags.version) return { ...invocation, flags: { version: true } };
   if (parsed.flags.help) return { ...invocation, flags: { help: true } };
   return withValues(invocation, parsed);

@@ -29,6 +29,7 @@ import { invalidConfigText } from '../../views/config-status.ts';
 import { type CommandContext, exitCode } from '../command.ts';
 import { ignoresConsoleLoad, untilAborted } from '../live.ts';
 import { droppingWriter } from '../print.ts';
+import { diagnosisText } from '../status/text.ts';
 import { foregroundEffectHandlers } from './foreground-effects.ts';
 import { createHistoryBrowser } from './history-browser.ts';
 import { startAlerts } from './notify.ts';
@@ -197,6 +198,10 @@ const themeOf = ({ ui }: Config, { env, stdout }: CommandContext): ThemeOptions 
   }),
 });
 
+/** OSC 52 sets the clipboard of the operator's own terminal, through any number of ssh hops. */
+const clipboardSequence = (text: string): string =>
+  `\u001b]52;c;${Buffer.from(text).toString('base64')}\u0007`;
+
 /** Opens the screen, starts the app and the readers that only views need, and waits until the screen is closed. */
 const runOnTerminal = async (
   app: App,
@@ -248,8 +253,9 @@ const runOnTerminal = async (
     quit: close,
     suspend: foregroundEffects.suspend,
     page: foregroundEffects.page,
-    // OSC 52 sets the clipboard of the operator's own terminal, through any number of ssh hops.
-    copy: ({ text }) => stdout.write(`\u001b]52;c;${Buffer.from(text).toString('base64')}\u0007`),
+    copy: ({ text }) => stdout.write(clipboardSequence(text)),
+    'copy-diagnosis': ({ cluster }) =>
+      stdout.write(clipboardSequence(diagnosisText(cluster, screenStore.getState().timeZone))),
   };
   const handlers: EffectHandlers<ConsoleEffectKind> = {
     ...terminalEffects,

@@ -24,6 +24,7 @@ import { causeOf, checkRouteOf } from '../../model/lookup.ts';
 import type { Maintenance } from '../../model/maintenance-schema.ts';
 import { activeMaintenance } from '../../model/maintenance-windows.ts';
 import type { UnitFacts } from '../../model/observation.ts';
+import type { Selection } from './services.ts';
 
 const capabilityJson = (capability: CapabilityState) => ({
   ...pick(capability, 'id', 'title', 'state'),
@@ -207,6 +208,17 @@ const statusDocument = (cluster: Cluster) => {
 
 export type StatusDocument = ReturnType<typeof statusDocument>;
 
-/** Formats the whole state as indented JSON, with a final newline. */
-export const statusJson = (cluster: Cluster): string =>
-  `${JSON.stringify(statusDocument(cluster), undefined, 2)}\n`;
+/** Limits the services, the instances and the verdict to a selection. The rest still describes the whole cluster. */
+const limitedTo = (document: StatusDocument, { instances, verdict }: Selection): StatusDocument => ({
+  ...document,
+  verdict,
+  verdictWithoutMaintenance: undefined,
+  services: document.services.filter(({ name }) => instances.some(({ service }) => service === name)),
+  instances: document.instances.filter(({ id }) => instances.some((instance) => instance.id === id)),
+});
+
+/** Formats the whole state, or a selection of it, as indented JSON with a final newline. */
+export const statusJson = (cluster: Cluster, selection?: Selection): string => {
+  const document = statusDocument(cluster);
+  return `${JSON.stringify(selection ? limitedTo(document, selection) : document, undefined, 2)}\n`;
+};

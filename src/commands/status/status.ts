@@ -7,10 +7,11 @@ import { localZone } from '../../lib/clock.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { SshPool } from '../../observe/ssh/pool.ts';
 import { type CommandContext, defineCommand } from '../command.ts';
-import { json, nodeArguments, nodes } from '../command-line/flags.ts';
+import { json, nodes, target } from '../command-line/flags.ts';
 import { openConnections } from '../live.ts';
 import { readConfig } from '../load-config.ts';
 import { statusJson } from './json.ts';
+import { selectInstances, selectionText, serviceArguments } from './services.ts';
 import { statusText, VERDICT_EXITS } from './text.ts';
 
 type Poll = (config: Config, options?: Partial<PollOnceOptions>) => Promise<Cluster>;
@@ -60,11 +61,35 @@ const discoverAndPoll = async (
   return (await earlyPoll) ?? poll(readConfig(context, discovered));
 };
 
+/** Arguments that name nodes mean the same as `--nodes`. */
+const withNodes = (context: CommandContext, names: readonly string[]): CommandContext =>
+  names.length === 0
+    ? context
+    : { ...context, flags: { ...context.flags, nodes: [context.flags.nodes ?? [], names].flat().join(',') } };
+
+/** Prints the state of the cluster or of the named services, and returns the exit code. */
+const report = (
+  cluster: Cluster,
+  serviceArgs: readonly string[],
+  { flags, stdout }: CommandContext,
+): number => {
+  const zone = localZone(cluster.atMs);
+  // Without any service, the state of the cluster says why none was found.
+  if (serviceArgs.length === 0 || cluster.services.size === 0) {
+    stdout.write(flags.json ? statusJson(cluster) : statusText(cluster, zone));
+    return VERDICT_EXITS[cluster.headline.verdictWithoutMaintenance ?? cluster.headline.verdict];
+  }
+  const selection = selectInstances(cluster, serviceArgs);
+  stdout.write(flags.json ? statusJson(cluster, selection) : selectionText(cluster, selection, zone));
+  return VERDICT_EXITS[selection.verdict];
+};
+
 export const command = defineCommand({
-  args: nodeArguments,
+  args: { usage: '[NODE…] [SERVICE…]', type: target, many: true },
   flags: { ...nodes, ...json },
   examples: [
     ['plasmatop status', 'summary, services, causes and next steps'],
+    ['plasmatop status nginx', 'one service on all its nodes; its state decides the exit code'],
     ['plasmatop status --json | jq -r .headline.summary', 'only the summary'],
   ],
   exits: [
@@ -75,7 +100,12 @@ export const command = defineCommand({
   ],
   reportsByExitCode: true,
   takesFleet: true,
-  run: async (context) => {
+  run: async (commandContext) => {
+    const serviceArgs = serviceArguments(commandContext, commandContext.args);
+    const context = withNodes(
+      commandContext,
+      commandContext.args.filter((arg) => !serviceArgs.includes(arg)),
+    );
     const fileConfig = readConfig(context);
     if (fileConfig.isFleet && fileConfig.prometheus !== undefined)
       return (await import('./fleet.ts')).fleetStatus(fileConfig, fileConfig.prometheus, context);
@@ -90,10 +120,7 @@ export const command = defineCommand({
       const cluster = fileConfig.needsDiscovery
         ? await discoverAndPoll(fileConfig, connections, context, poll)
         : await poll(fileConfig);
-      context.stdout.write(
-        context.flags.json ? statusJson(cluster) : statusText(cluster, localZone(cluster.atMs)),
-      );
-      return VERDICT_EXITS[cluster.headline.verdictWithoutMaintenance ?? cluster.headline.verdict];
+      return report(cluster, serviceArgs, context);
     } finally {
       await connections?.close();
     }

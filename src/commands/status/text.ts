@@ -24,7 +24,7 @@ import type { Finding } from '../../model/finding.ts';
 import { checkRouteOf, instancesAmong, isStandby } from '../../model/lookup.ts';
 import { maintenanceLines } from '../../model/maintenance-windows.ts';
 import { alignColumns } from '../../model/text/columns.ts';
-import { formatAge } from '../../model/text/durations.ts';
+import { formatAge, formatDateTime } from '../../model/text/durations.ts';
 import { listNodes, nodesPhrase } from '../../model/text/name-lists.ts';
 import { plural } from '../../model/text/phrases.ts';
 import type { TimeZone } from '../../model/text/time-zone.ts';
@@ -168,6 +168,15 @@ const headlineLines = (cluster: Cluster, zone: TimeZone): readonly string[] => {
   if (headline.remedy) lines.push(`  next   ${headline.remedy}`);
   return lines;
 };
+
+/** What is wrong, why, and what to do next, with the time. It has no table of services, so that it fits into a chat. */
+export const diagnosisText = (cluster: Cluster, zone: TimeZone): string =>
+  [
+    formatDateTime(cluster.atMs, zone),
+    ...headlineLines(cluster, zone),
+    ...causeLines(cluster),
+    ...nextStepLines(cluster),
+  ].join('\n');
 
 /** A larger cluster gets no columns for its nodes. */
 const MAX_NODE_COLUMNS = 12;

@@ -12,7 +12,7 @@ const chosenBoots = (shell: Shell, boot: string | undefined): readonly Manager[]
   const newestFirst: Manager[] = [];
   for (let manager: Manager | undefined = shell.manager; manager !== undefined; manager = manager.before)
     newestFirst.push(manager);
-  if (boot === undefined) return newestFirst.toReversed();
+  if (boot === undefined || boot === 'all') return newestFirst.toReversed();
   // `--boot=0` is the present boot, and `--boot=-1` the one before.
   const match = newestFirst[-Number(boot)];
   if (match !== undefined) return [match];

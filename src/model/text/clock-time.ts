@@ -1,4 +1,4 @@
-/** Reads durations, moments and times of day, as people write them. */
+/** Reads durations and times of day, as people write them. */
 import { offsetAt, type TimeZone, wallMs } from './time-zone.ts';
 
 const MINUTE_MS = 60_000;
@@ -23,39 +23,6 @@ export const parseDuration = (text: string): number | undefined => {
   return Math.round(
     parts.reduce((sum, [, amount, unit = '']) => sum + Number(amount) * (UNIT_MS[unit] ?? 0), 0),
   );
-};
-
-const DATE = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d)?)(Z)?)?$/u;
-
-/**
- * Parses `2h` (that long ago), `today`, `yesterday`, `09:41` (its last occurrence), `2026-11-23` or `2026-11-23 09:41`,
- * in local time unless a Z follows. Returns a function that maps the current time to that moment, both in ms since the
- * epoch; undefined for any other text.
- */
-export const parsePastTime = (text: string): ((nowMs: number) => number) | undefined => {
-  const agoMs = parseDuration(text);
-  if (agoMs !== undefined) return (nowMs) => Math.max(0, nowMs - agoMs);
-  const daysAgo = ['today', 'yesterday'].indexOf(text);
-  if (daysAgo >= 0) {
-    return (nowMs) => {
-      const now = new Date(nowMs);
-      return new Date(now.getFullYear(), now.getMonth(), now.getDate() - daysAgo).getTime();
-    };
-  }
-  const timeOfDayMs = parseClock(text);
-  if (timeOfDayMs !== undefined) {
-    return (nowMs) => {
-      const now = new Date(nowMs);
-      const timeOnDate = (date: number): number =>
-        new Date(now.getFullYear(), now.getMonth(), date, 0, 0, 0, timeOfDayMs).getTime();
-      return timeOnDate(now.getDate()) <= nowMs ? timeOnDate(now.getDate()) : timeOnDate(now.getDate() - 1);
-    };
-  }
-  const [, day, clock = '00:00', zone = ''] = DATE.exec(text) ?? [];
-  if (day === undefined || parseClock(clock) === undefined) return undefined;
-  // A 31st of June would be taken for the 1st of July.
-  if (new Date(day).getUTCDate() !== Number(day.slice(-2))) return undefined;
-  return () => Date.parse(`${day}T${clock}${zone}`);
 };
 
 /** "3:10", "03:10" or "03:10:30" as ms since midnight; undefined for any other text. */

@@ -5,7 +5,7 @@
 #   limit    the number of bytes in the part; a last line that is incomplete is left for the next reading
 #   flags    m: the first line is incomplete; d: count by time; j: the input is from journalctl;
 #            a: all lines are requests; h: pass on no other lines;
-#            e: pass on the failed requests instead of counting them
+#            v: pass on every line, for a viewer, and count nothing
 #   table    all layouts, separated by "+"; logs/access/layout.ts describes their steps
 #   layouts  the numbers of the layouts to try on each line, separated by ":"
 #   zone     the offset from UTC for times without one, such as +0100
@@ -17,7 +17,7 @@
 #   read BYTES TEXT_LINES UNDERSTOOD_LINES UNKNOWN_LINES SUCCESSES TIME_OF_LAST_LINE
 
 BEGIN {
-  TEXT_LINES = 200; PATHS_MAX = 200; SLOW_MS = 5000;
+  TEXT_LINES = flags ~ /v/ ? 1000000 : 200; PATHS_MAX = 200; SLOW_MS = 5000;
   split(table, written, "+");
   layoutCount = split(layouts, wanted, ":");
   for (at = 1; at <= layoutCount; at++) loadLayout(at, written[wanted[at] + 1]);
@@ -261,7 +261,7 @@ function keepText() { text[texts++ % TEXT_LINES] = $0; }
 function handleRequest() {
   understood++;
   # An application may log an error with the fields of its request.
-  if (flags !~ /[he]/ && keepsErrors && isErrorLine()) keepText();
+  if (flags !~ /h/ && keepsErrors && isErrorLine()) keepText();
   lastTime = flags ~ /d/ ? writtenAt() : 0;
   if (target == "") target = "/*";
   gsub(/\\\//, "/", target); sub(/^[a-z]+:\/\/[^\/]*$/, "/", target); sub(/^[a-z]+:\/\//, "", target); sub(/[?#; ].*/, "", target);
@@ -269,9 +269,7 @@ function handleRequest() {
   if (status == "" || !sub(/^[^\/]*\//, "/", target)) return;
   status = status + 0 < 100 ? 0 : status + 0;
   if (status >= 200 && status < 400) successes++;
-  if (isMonitoring()) return;
-  if (flags !~ /e/) countRequest();
-  else if (status >= 500 || status == 499 || status == 0 && marks != "u") keepText();
+  if (!isMonitoring()) countRequest();
 }
 
 # Whether the line has the level of an error or a warning. The request in it is not searched, because a client wrote it.
@@ -282,7 +280,7 @@ function isErrorLine(  start) {
   return start ~ /(^|[^a-z\/_-])(err|error|warn|warning|crit|critical|alert|emerg|fatal|exception|failed)([^a-z]|$)/;
 }
 
-# A line that fits no layout stays on the node if it resembles a request, unless it is an error or a viewer asks for it.
+# A line that fits no layout stays on the node if it resembles a request, unless it is an error.
 function handleOtherLine(  hasMethod, hasPath, isRequest) {
   if (flags ~ /a/) { unknown++; return; }
   hasMethod = index(line, "/") && line ~ /(GET|POST|PUT|HEAD|DELETE|PATCH|OPTIONS)[^A-Za-z_]/;
@@ -291,7 +289,7 @@ function handleOtherLine(  hasMethod, hasPath, isRequest) {
   if (isRequest && isErrorLine()) isRequest = 0;
   # A line with only a URL is more likely a call that the program has made.
   if (isRequest && hasMethod && hasPath && line ~ /[^0-9A-Za-z.\/][1-5][0-9][0-9]([^0-9A-Za-z.]|$)/) unknown++;
-  if (flags !~ /h/ && (!isRequest || flags ~ /e/)) keepText();
+  if (flags !~ /h/ && !isRequest) keepText();
 }
 
 bytes + length($0) >= limit + 0 { exit; }
@@ -299,6 +297,8 @@ bytes + length($0) >= limit + 0 { exit; }
 { bytes += length($0) + 1; }
 
 NR == 1 && flags ~ /m/ { next; }
+
+flags ~ /v/ { keepText(); next; }
 
 {
   $0 = substr($0, 1, 16000); line = trimEnd($0); lastTime = 0;

@@ -39,7 +39,7 @@ export type FileRange = Range & {
 
 /** The limits for one reading: of one range, and of all ranges together. They bound the cost for the node. */
 export const RANGE_BYTES = 512 * 1024;
-const READING_BYTES = 4 * 1024 ** 2;
+export const READING_BYTES = 4 * 1024 ** 2;
 const SAMPLE_BYTES = 128 * 1024;
 const HEAD_BYTES = 4 * 1024;
 
@@ -122,6 +122,12 @@ export const rangesToRead = (files: readonly LogFile[], offsets?: Offsets): read
   });
 };
 
+/** The ends of the files, for the first reading of a viewer. Each has at most `maxBytes`. */
+export const endsOf = (files: readonly LogFile[], maxBytes: number): readonly FileRange[] => {
+  const shareBytes = Math.min(maxBytes, Math.floor(READING_BYTES / (files.length || 1)));
+  return files.filter(({ bytes }) => bytes > 0).map((file) => tailRange(file, 'latest', 0, shareBytes));
+};
+
 /** An incomplete last line is read again, unless it is longer than this. */
 const LINE_BYTES = 64 * 1024;
 const MAX_ABSENT_FILES = 200;
@@ -149,7 +155,9 @@ export const offsetsAfter = (
 
 /** Resolves with the ranges that were read completely; with undefined if the node does not answer. */
 export const readContents = async <AnyRange extends Range>(shell: NodeShell, ranges: readonly AnyRange[]) => {
-  const limits = { maxBytes: READING_BYTES, isShared: true };
+  // A viewer gets every line, with a prefix. So much output must not hold up the other commands of a shared shell.
+  const isForViewer = ranges.some((range) => range.isForViewer);
+  const limits = { maxBytes: READING_BYTES * (isForViewer ? 3 : 1), isShared: !isForViewer };
   const result = ranges.length === 0 ? undefined : await shell.run(readCommand(ranges), limits);
   if (result?.ok === false) return undefined;
   const contents = parseRanges(result?.stdout ?? '', ranges);

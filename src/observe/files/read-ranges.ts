@@ -31,8 +31,8 @@ export type Range = {
   readonly hidesText?: boolean;
   /** Every line that fits no format is a request of an unknown format. Otherwise it must resemble one. */
   readonly hasOnlyRequests?: boolean;
-  /** Requests with a server error are passed on as text, with the client's address. This is only for a viewer. */
-  readonly showsFailures?: boolean;
+  /** Every line is passed on as text, with the addresses of clients. Such lines are never recorded. */
+  readonly isForViewer?: boolean;
 };
 
 export type LoggedRequests = RequestCount & {
@@ -92,20 +92,13 @@ const formatsOf = ({ formats = [] }: Range): readonly LogFormat[] => [...formats
 /**
  * Encodes the options of a range as letters for the awk program. The underscore keeps the argument from being empty.
  */
-const flagsOf = ({
-  source,
-  isMidLine,
-  isDated,
-  hidesText,
-  hasOnlyRequests,
-  showsFailures,
-}: Range): string => {
+const flagsOf = ({ source, isMidLine, isDated, hidesText, hasOnlyRequests, isForViewer }: Range): string => {
   const flags = {
     m: isMidLine,
     d: isDated,
     h: hidesText,
     a: hasOnlyRequests,
-    e: showsFailures,
+    v: isForViewer,
     j: !source.includes('/'),
   };
   return `_${Object.entries(flags)

@@ -23,7 +23,7 @@ const NAME_CHARS = 256;
 const TIMEOUT_EXIT_CODES = [124, 143];
 const NO_PCRE = /without pattern matching|PCRE2 support is not|unrecognized option .--(?:grep|case)/iu;
 
-export type JournalSearch = Pick<JournalRequest, 'lines' | 'boot' | 'priority'> & {
+export type JournalSearch = Pick<JournalRequest, 'lines' | 'boot' | 'priority' | 'untilMs'> & {
   /** A regular expression of PCRE2. Case is ignored. */
   readonly pattern: string;
   readonly withinMs: number;
@@ -84,7 +84,15 @@ export const tolerantPattern = (pattern: string): string =>
 
 /** The command for a search. Without units, it searches the whole journal. */
 export const searchCommand = (
-  { pattern, withinMs, lines, boot, priority, matches }: JournalSearch & Pick<JournalSelection, 'matches'>,
+  {
+    pattern,
+    withinMs,
+    untilMs,
+    lines,
+    boot,
+    priority,
+    matches,
+  }: JournalSearch & Pick<JournalSelection, 'matches'>,
   units: LogPart['units'],
 ): readonly string[] => [
   // sudo passes TERM on, but not KILL.
@@ -92,6 +100,7 @@ export const searchCommand = (
   // One extra line shows whether matches were left out. Without --reverse, older versions search only the last --lines.
   ...queryCommand({
     withinMs,
+    untilMs,
     lines: lines + 1,
     fields: [...JOURNAL_FIELDS, '_TRANSPORT', 'SYSLOG_IDENTIFIER'],
     boot,
@@ -156,9 +165,13 @@ const fileSearchProblem = (result: Awaited<ReturnType<typeof searchFiles>> | und
 
 /** Searches the newest lines of containers. Docker cannot search, so this is done here, in JavaScript's syntax. */
 const searchContainers = async (shell: NodeShell, units: LogPart['units'], search: JournalSearch) => {
-  const { pattern, withinMs, priority = 7 } = search;
+  const { pattern, withinMs, untilMs, priority = 7 } = search;
   const sinceOf = () => `${Math.ceil(withinMs / 1000)}s`;
-  const { records, problem } = await readContainerLogs(shell, units, { lines: MAX_LOG_DEPTH, sinceOf });
+  const { records, problem } = await readContainerLogs(shell, units, {
+    lines: MAX_LOG_DEPTH,
+    untilMs,
+    sinceOf,
+  });
   const matches = tryRead(() => {
     const regex = new RegExp(pattern, 'i');
     const entries = entriesOf(records, new Set(units), VIEW_CHARS);

@@ -77,6 +77,11 @@ export type JournalSelection = Partial<JournalRequest> & {
 
 /** A unit with `LogNamespace=` writes to a journal of its own, from systemd 245 on. */
 const ALL_NAMESPACES = '--namespace=*';
+/**
+ * Recent versions follow only the present boot by default. Those that lack this value also lack `ALL_NAMESPACES`, which
+ * comes first and so gives the error that `fallbackOf` knows.
+ */
+const ALL_BOOTS = '--boot=all';
 
 /** The command that prints these entries as lines of JSON. All its other options exist since systemd 236. */
 export const journalctl = (selection: JournalSelection): string[] => {
@@ -92,6 +97,7 @@ export const journalctl = (selection: JournalSelection): string[] => {
     '--output=json',
     '--no-pager',
     ALL_NAMESPACES,
+    ...(follow && boot === undefined ? [ALL_BOOTS] : []),
     // Before 2023, journalctl combined `--lines` with `--since` by returning the first lines instead of the newest.
     ...(lines === undefined ? [] : [`--lines=${since === undefined || isNewestFirst ? lines : 'all'}`]),
     `--output-fields=${fields.join(',')}`,
@@ -162,7 +168,7 @@ export const fallbackOf = (
 ): Command | undefined => {
   if (detail === TOO_OLD)
     return command.includes(ALL_NAMESPACES)
-      ? command.filter((argument) => argument !== ALL_NAMESPACES)
+      ? command.filter((argument) => argument !== ALL_NAMESPACES && argument !== ALL_BOOTS)
       : undefined;
   const index = command.indexOf('journalctl');
   return sudo && detail === NO_JOURNAL_PERMISSION && !command.includes('sudo')

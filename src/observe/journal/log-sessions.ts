@@ -4,11 +4,12 @@
  * carries.
  */
 
+import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '../../lib/clock.ts';
 import { pause } from '../../lib/pause.ts';
 import { parseSearch } from '../../logs/filter-rows.ts';
 import type { LogBatch, LogBatches, LogPart, LogRequest, LogSource } from '../../logs/log-types.ts';
-import { SEARCH_HOURS } from '../../logs/log-types.ts';
+import { SEARCH_HOURS, VIEW_LINES } from '../../logs/log-types.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { Observation, SshState } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
@@ -25,7 +26,7 @@ import { containerEntriesFor, dockerSince, logSourcesOf, readJournal } from './j
 import { literalPattern, searchJournals } from './journal-search.ts';
 import { followJournal, type JournalRequest } from './journalctl.ts';
 
-/** How many old lines are read from each node, and how many new lines of a unit one delivery may have. */
+/** How many new lines of a unit one delivery may have, and how many matches a node may send. */
 const MAX_LINES = 500;
 /** The matches of a search are divided among its nodes, but each node may send at least `MATCHES_MIN`. */
 const TOTAL_MATCHES = 8000;
@@ -57,9 +58,10 @@ const NO_ROUTE: LogSource = {
 };
 
 const defaultQuery = ({ mode, untilMs }: LogRequest, { units, runs = [] }: LogPart): JournalRequest => {
-  if (mode === 'run') return { units, lines: MAX_LINES, follow: true, invocations: runs };
-  if (mode === 'earlier') return { units, lines: MAX_LINES, follow: false, untilMs };
-  return { units, lines: MAX_LINES, follow: mode !== 'previous', boot: mode === 'previous' ? -1 : 0 };
+  if (mode === 'run') return { units, lines: VIEW_LINES, follow: true, invocations: runs };
+  if (mode === 'earlier') return { units, lines: VIEW_LINES, follow: false, untilMs };
+  if (mode === 'previous') return { units, lines: VIEW_LINES, follow: false, boot: -1 };
+  return { units, lines: VIEW_LINES, follow: true };
 };
 
 /** Creates the reader of one node. `onChange` is called when it has new lines, or with the new state of its source. */
@@ -88,28 +90,26 @@ const createReader = (
   const abortController = new AbortController();
   const fileBatches: LogBatch[] = [];
 
-  const followFiles = async (owners: (node: NodeName) => LogOwners) => {
+  const readLogFiles = async (owners: (node: NodeName) => LogOwners) => {
     const { signal } = abortController;
     const cursor = {};
+    let reported: LogBatch['unreadable'] = [];
     while (!signal.aborted) {
       const connection = options.connection(node);
-      const result =
-        connection &&
-        (await readFiles(
-          shellOn(connection, { signal }),
-          owners(node),
-          { ...query, showsFailures: true },
-          cursor,
-        ));
-      if (result?.entries.length && !signal.aborted) {
-        fileBatches.push({ node, entries: result.entries, shed: result.droppedCount });
+      const shell = connection && shellOn(connection, { signal });
+      const result = shell && (await readFiles(shell, owners(node), { ...query, isForViewer: true }, cursor));
+      if (result?.nowMs && !signal.aborted) {
+        const { entries, droppedCount: shed, cuts, unreadable } = result;
+        if (entries.length + cuts.length > 0 || !isDeepStrictEqual(unreadable, reported))
+          fileBatches.push({ node, entries, shed, cuts, unreadable });
+        reported = unreadable;
         onChange();
+        if (!query.follow) return;
       }
       await pause(FILES_EVERY_MS, signal);
     }
   };
-  if (options.owners && query.follow && logSourcesOf(query.units).needsJournal)
-    void followFiles(options.owners);
+  if (options.owners && logSourcesOf(query.units).needsJournal) void readLogFiles(options.owners);
 
   const { containers, journalUnits, needsJournal } = logSourcesOf(query.units);
   const followContainers = async () => {
@@ -239,7 +239,8 @@ export const createLogSessions = (options: LogSessionsOptions) => {
         Math.max(MIN_DELAY_MS, deliveredMs + DELIVERY_INTERVAL_MS - clock.monotonic()),
       );
     });
-  const search = ({ parts, text = '' }: LogRequest): void => {
+  const search = ({ parts, text = '' }: Pick<LogRequest, 'parts' | 'text'>, matchesOf?: string): void => {
+    searchController?.abort();
     searchController = new AbortController();
     const lines = Math.min(MAX_LINES, Math.max(MATCHES_MIN, Math.floor(TOTAL_MATCHES / parts.length)));
     // The view applies the exclusions.
@@ -250,7 +251,7 @@ export const createLogSessions = (options: LogSessionsOptions) => {
       lines,
     };
     const onResult = (batch: LogBatch, source: LogSource): void =>
-      deliver({ session, batches: [batch], sources: new Map([[batch.node, source]]) });
+      deliver({ session, batches: [batch], sources: new Map([[batch.node, source]]), matchesOf });
     void searchJournals(parts, query, {
       ...options,
       sudo: sudo(),
@@ -274,6 +275,8 @@ export const createLogSessions = (options: LogSessionsOptions) => {
   return {
     rebind,
     close,
+    /** Lets the nodes search the open log, which goes further back than what was read. It is still followed. */
+    searchOpenLog: (parts: readonly LogPart[], text: string): void => search({ parts, text }, text),
     /** Opens the requested journals, and closes the previous ones. */
     open: (request: LogRequest): void => {
       close();

@@ -4,8 +4,15 @@
  */
 import { type Chord, isPrintableCharacter } from './chords.ts';
 
-/** The name of a key, such as `j` or `ctrl-c`, or the text of a bracketed paste. */
-type Key = Chord | { readonly pasted: string };
+/** What the left button or the wheel has done, and in which cell, counted from 0. */
+export type MouseReport = {
+  readonly mouse: 'press' | 'release' | 'wheel-up' | 'wheel-down';
+  readonly column: number;
+  readonly row: number;
+};
+
+/** The name of a key, such as `j` or `ctrl-c`, the text of a bracketed paste, or a report of the mouse. */
+type Key = Chord | { readonly pasted: string } | MouseReport;
 
 /** The keys of one read, in order. */
 export type Keys = {
@@ -133,6 +140,29 @@ const sequenceChord = (sequence: string): Chord | undefined => {
   return xterm === null ? undefined : codedChord(xterm[2] ?? '', xterm[1]);
 };
 
+/** `Esc [<BUTTON;COLUMN;ROW` and `M` for a press or `m` for a release. */
+const SGR_MOUSE = /^\u001b\[<(\d{1,3});(\d{1,4});(\d{1,4})([Mm])$/u;
+/** `Esc [M` and one byte each for the button, the column and the row. Bytes beyond ASCII are lost in UTF-8. */
+const OLD_MOUSE = /^\u001b\[M[ -~]{3}$/u;
+const OLD_MOUSE_OFFSET = 32;
+/** By the number of the button. The old format has one number for the release of any button. */
+const BUTTONS: Readonly<Record<number, MouseReport['mouse']>> = {
+  0: 'press',
+  3: 'release',
+  64: 'wheel-up',
+  65: 'wheel-down',
+};
+
+const mouseReport = (sequence: string): MouseReport | undefined => {
+  const numbers = OLD_MOUSE.test(sequence)
+    ? [...sequence.slice(-3)].map((char) => char.charCodeAt(0) - OLD_MOUSE_OFFSET)
+    : SGR_MOUSE.exec(sequence)?.slice(1, 4).map(Number);
+  const [button = -1, column = 0, row = 0] = numbers ?? [];
+  const isRelease = SGR_MOUSE.exec(sequence)?.[4] === 'm';
+  const mouse = isRelease ? button === 0 && 'release' : BUTTONS[button];
+  return mouse ? { mouse, column: column - 1, row: row - 1 } : undefined;
+};
+
 /** A piece of input with its length. `key` is undefined for a sequence that the console does not use. */
 type Token = { readonly key: Key | undefined; readonly length: number };
 
@@ -146,7 +176,8 @@ const firstToken = (input: string): Token | undefined => {
     return { key: { pasted: input.slice(PASTE_START.length, end) }, length: end + PASTE_END.length };
   }
   const [sequence] = SEQUENCE.exec(input) ?? [];
-  if (sequence !== undefined) return { key: sequenceChord(sequence), length: sequence.length };
+  if (sequence !== undefined)
+    return { key: sequenceChord(sequence) ?? mouseReport(sequence), length: sequence.length };
   if (input === ESC || INCOMPLETE.test(input)) return undefined;
   const nextChar = String.fromCodePoint(input.codePointAt(1) ?? 0);
   // Either Esc and a key soon after it, or Alt and that key: the key table decides which (resolve.ts).

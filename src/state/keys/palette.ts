@@ -64,7 +64,7 @@ const ROW_PHRASES: Partial<Record<Command, (title: string, row: string) => strin
 const withRow = (command: Command, title: string, row: string | undefined): string =>
   row === undefined ? title : (ROW_PHRASES[command]?.(title, row) ?? `${title} ${row}`);
 
-const ON_SELECTED_ROW: readonly Command[] = ['open', 'mark', 'copy', 'logs', 'fold', 'unfold', 'what-if'];
+const ON_SELECTED_ROW: readonly Command[] = ['open', 'mark', 'logs', 'fold', 'unfold', 'what-if'];
 
 /** Names what a command would act on: "chainfire on node02", "chainfire on 3 nodes". */
 const targetLabelOf = (state: AppState, command: Command): string | undefined => {
@@ -257,20 +257,32 @@ export const paletteIndex = (state: AppState): number =>
     paletteHits(state).findIndex(({ item }) => item.id === state.ui.palette?.selectedId),
   );
 
-/** The event of a palette key; undefined for a command that does not need the list. */
-export const paletteEvent = (state: AppState, command: Command): AppEvent | undefined => {
+/** The event that selects the next (1) or the previous entry (-1). */
+export const paletteStepEvent = (state: AppState, step: 1 | -1): AppEvent | undefined => {
   const hits = paletteHits(state);
   const index = paletteIndex(state);
-  if (command === 'palette-up' || command === 'palette-down') {
-    const next = hits[command === 'palette-up' ? index - 1 : index + 1] ?? hits[index];
-    return next && { kind: 'palette-at', id: next.item.id };
-  }
+  const next = hits[index + step] ?? hits[index];
+  return next && { kind: 'palette-at', id: next.item.id };
+};
+
+/** Recalls an older choice, unless the cursor can still move up or that would replace a typed text. */
+const recallEvent = (state: AppState): AppEvent | undefined => {
+  const { palette, history } = state.ui;
+  const position = ['', ...history.palette].indexOf(palette?.text ?? '');
+  const text = paletteIndex(state) === 0 ? history.palette[position] : undefined;
+  return text === undefined ? undefined : { kind: 'palette-recall', text };
+};
+
+/** The event of a palette key; undefined for a command that does not need the list. */
+export const paletteEvent = (state: AppState, command: Command): AppEvent | undefined => {
+  if (command === 'palette-up') return recallEvent(state) ?? paletteStepEvent(state, -1);
+  if (command === 'palette-down') return paletteStepEvent(state, 1);
   if (command !== 'palette-choose') return undefined;
-  const entry = hits[index]?.item;
+  const entry = paletteHits(state)[paletteIndex(state)]?.item;
   if (entry === undefined)
     return { kind: 'refused', reason: 'Nothing matches. Type fewer or other letters.' };
   const available = entry.available();
   return available === true
-    ? { kind: 'chosen', choice: entry.choice }
+    ? { kind: 'chosen', choice: entry.choice, text: entry.choice.kind === 'travel' ? entry.id : entry.text }
     : { kind: 'refused', reason: available };
 };

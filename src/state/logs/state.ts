@@ -1,7 +1,8 @@
 /** Defines the state of the logs view: what it reads, what it shows, and its scroll position. */
-import { compareLogRows } from '../../logs/buffer.ts';
+import { compareLogRows, withOlderMatches } from '../../logs/buffer.ts';
 import { filterRows } from '../../logs/filter-rows.ts';
 import type { LogBuffer, LogMode, LogPart, LogRow, LogSource } from '../../logs/log-types.ts';
+import { linesOfRecord } from '../../logs/records.ts';
 import type { NodeName } from '../../model/inventory.ts';
 
 export type LogSubject = {
@@ -20,6 +21,15 @@ export type LogSubject = {
   readonly text?: string;
 };
 
+/** What the nodes have found of `text` in the open log. It goes further back than the lines that were read. */
+type OlderMatches = {
+  readonly text: string;
+  readonly buffer: LogBuffer;
+  readonly sources: ReadonlyMap<NodeName, LogSource>;
+  /** None of the lines that were read has matched. */
+  readonly awaitsMatch: boolean;
+};
+
 export type LogsState = {
   /** Numbers this reading of the journals, so that late lines of an earlier one can be dropped. */
   readonly session: number;
@@ -32,18 +42,30 @@ export type LogsState = {
   readonly pausedBuffer: LogBuffer | undefined;
   /** While paused: the `seq` of the last visible row. */
   readonly bottomSeq: number | undefined;
-  /** The `seq` of the row of the current match. */
-  readonly matchSeq: number | undefined;
+  /** The `seq` of the selected row, such as the current match. Without it, the last visible row is selected. */
+  readonly selectedSeq: number | undefined;
   /** The least severe priority that is shown. */
   readonly priority: number;
   readonly search: { readonly text: string; readonly typing: boolean };
   /** Show only lines that match the search. */
   readonly onlyMatches: boolean;
-  readonly wrap: boolean;
+  readonly olderMatches?: OlderMatches;
+  /** Show the lines as they were logged, and wrap them. */
+  readonly isRaw: boolean;
 };
 
-const unfilteredRows = ({ pausedBuffer, buffer }: LogsState): readonly LogRow[] =>
-  (pausedBuffer ?? buffer).rows;
+/** The nodes' search of this log, unless the operator has changed the text since. */
+export const olderMatchesOf = ({ olderMatches, search }: LogsState): OlderMatches | undefined =>
+  olderMatches?.text === search.text ? olderMatches : undefined;
+
+export const isSearchingOlder = (logs: LogsState): boolean =>
+  [...(olderMatchesOf(logs)?.sources.values() ?? [])].some(({ state }) => state === 'opening');
+
+export const unfilteredRows = (logs: LogsState): readonly LogRow[] => {
+  const buffer = logs.pausedBuffer ?? logs.buffer;
+  const older = olderMatchesOf(logs);
+  return older ? withOlderMatches(buffer, older.buffer) : buffer.rows;
+};
 
 /** The rows that pass the level and the search. */
 export const logRows = (logs: LogsState): readonly LogRow[] =>
@@ -61,6 +83,32 @@ export const bottomRowIndex = (logs: LogsState): number => {
   return bottomRow === undefined
     ? rows.length
     : rows.findLastIndex((row) => compareLogRows(row, bottomRow) <= 0) + 1;
+};
+
+/** The index in `logRows` of the selected row; -1 in an empty log. */
+export const selectedRowIndex = (logs: LogsState): number => {
+  const index =
+    logs.selectedSeq === undefined ? -1 : logRows(logs).findIndex(({ seq }) => seq === logs.selectedSeq);
+  return index < 0 ? bottomRowIndex(logs) - 1 : index;
+};
+
+/** How many lines before and after the selected one may belong to its record. */
+const RECORD_REACH = 300;
+
+/** The selected line with the rest of its record, such as a stack trace, even if a filter hides that rest. */
+export const selectedRecord = (logs: LogsState): readonly LogRow[] => {
+  const selected = logRows(logs)[selectedRowIndex(logs)];
+  if (selected?.kind !== 'line') return [];
+  const ofNode = unfilteredRows(logs).flatMap((row) =>
+    row.kind === 'line' && row.node === selected.node ? row : [],
+  );
+  const index = ofNode.indexOf(selected);
+  const near = ofNode.slice(Math.max(0, index - RECORD_REACH), index + RECORD_REACH);
+  const lines = linesOfRecord(
+    near.map(({ line }) => line),
+    selected.line,
+  );
+  return near.filter(({ line }) => lines.includes(line));
 };
 
 /** Number of lines received since the view was paused. */

@@ -80,10 +80,10 @@ export const openTabOf = (state: AppState): PaneTab | undefined => {
   return tabs.find((tab) => tab === topFrame(state.ui).tab) ?? tabs.find((tab) => tab !== 'processes');
 };
 
-/** Opens the next tab, and after the last one the first. */
-export const openNextTab = (state: AppState): AppState => {
+/** Opens the next (1) or the previous tab (-1), and after the last one the first. */
+export const openNextTab = (state: AppState, step: 1 | -1): AppState => {
   const tabs = paneTabsOf(state);
-  return withTopView(state, { tab: tabs[tabs.indexOf(openTabOf(state) ?? 'log') + 1] ?? tabs[0] });
+  return withTopView(state, { tab: tabs.at((tabs.indexOf(openTabOf(state) ?? 'log') + step) % tabs.length) });
 };
 
 /** The nodes whose processes the open page or the pane lists. */

@@ -2,8 +2,7 @@
 
 import { useAppState } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
-import { WARNING } from '../../logs/log-types.ts';
-import { readableText } from '../../logs/text.ts';
+import { shownLine, shownText } from '../../logs/shown-line.ts';
 import type { InstanceState } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { isSshUp } from '../../model/lookup.ts';
@@ -24,7 +23,7 @@ const MARGIN_COLUMNS = 5;
 const WARNING_MAX_ROWS = 3;
 
 const fittedText = (line: LogLine, columns: number): string =>
-  wrapTo(readableText(line), columns, line.priority <= WARNING ? WARNING_MAX_ROWS : 1).join('\n');
+  wrapTo(shownText(line), columns, shownLine(line).label !== '' ? WARNING_MAX_ROWS : 1).join('\n');
 
 type Props = { readonly title: string; readonly node: NodeName; readonly log: readonly LogLine[] };
 

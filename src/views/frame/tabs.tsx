@@ -1,15 +1,17 @@
 /** The tab bar below the header: the views with the current one highlighted, and a note on filters and marks. */
 
 import type { Theme } from '../../hooks/screen/theme.ts';
+import type { TargetAt } from '../../hooks/use-click.ts';
 import { useDerived, useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import { plural } from '../../model/text/phrases.ts';
 import { bindingLabel, bindingsOf } from '../../state/keys/bindings.ts';
-import { MAIN_VIEW_SPECS } from '../../state/main-views.ts';
+import { MAIN_VIEW_SPECS, MAIN_VIEWS, type MainView } from '../../state/main-views.ts';
 import { type AppState, topFrame } from '../../state/state.ts';
 import { unreadVersionsText } from '../../state/versions.ts';
 import { Rule } from '../parts/boxes.tsx';
+import { Clickable, indexAtColumn } from '../parts/clickable.tsx';
 import { Label, Span } from '../parts/text.tsx';
 import { clip, width } from '../text.ts';
 
@@ -17,7 +19,7 @@ const TAB_GAP = 2;
 const RULE_ENDS = 5;
 const NOTE_MIN_COLUMNS = 16;
 
-type Tab = { readonly label: string; readonly isOpen: boolean };
+type Tab = { readonly label: string; readonly isOpen: boolean; readonly view?: MainView };
 
 /** What narrows or explains the current list; empty if nothing does. */
 const listNote = (state: AppState, { symbols: { branch } }: Theme): string => {
@@ -46,6 +48,7 @@ const tabsOf = (state: AppState, { ascii }: Theme): readonly Tab[] => {
     .filter(({ kind }) => kind === 'tab')
     .map((tab) => ({
       label: `${bindingLabel(state, tab, ascii) ?? tab.title}${tab.chords.length > 0 ? ` ${tab.title}` : ''}`,
+      view: MAIN_VIEWS.find((view) => tab.command === `view-${view}`),
       isOpen: tab.command === `view-${openView}`,
     }));
 };
@@ -61,18 +64,25 @@ export const Tabs = () => {
   );
   // An active filter must not go unnoticed, so in a narrow terminal the note clips the tabs.
   const clippedNote = clip(note, Math.max(NOTE_MIN_COLUMNS, freeColumns));
+  const targetAt: TargetAt = (column) => {
+    const labels = tabs.map(({ label }) => `${label}${' '.repeat(TAB_GAP)}`);
+    const view = tabs[indexAtColumn(labels, column)]?.view;
+    return view && { kind: 'view', view };
+  };
   return (
     <Rule right={note !== '' && <Label tone="flag">{clippedNote}</Label>}>
-      <Label>
-        {tabs.map(({ label, isOpen }, index) => (
-          <Span
-            key={label}
-            tone={isOpen ? 'key' : 'faint'}
-            gap={index < tabs.length - 1 ? TAB_GAP : 0}
-            text={label}
-          />
-        ))}
-      </Label>
+      <Clickable targetAt={targetAt}>
+        <Label>
+          {tabs.map(({ label, isOpen }, index) => (
+            <Span
+              key={label}
+              tone={isOpen ? 'key' : 'faint'}
+              gap={index < tabs.length - 1 ? TAB_GAP : 0}
+              text={label}
+            />
+          ))}
+        </Label>
+      </Clickable>
     </Rule>
   );
 };

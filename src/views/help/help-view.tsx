@@ -118,7 +118,7 @@ const ConfigProblems = () => {
   );
 };
 
-const KEY_COLUMNS = 6;
+const KEY_COLUMNS = 'Shift-Tab'.length;
 const GAPS = 2;
 
 /** The keys in as many columns as fit, read downwards. Keys that are off now are faint. */

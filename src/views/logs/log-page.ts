@@ -1,8 +1,8 @@
 /** Chooses the rows of a log that fill the view. A page is built from the bottom up, from the newest line. */
 
 import { evictedRowCount } from '../../logs/buffer.ts';
-import { type LogRow, WARNING } from '../../logs/log-types.ts';
-import { priorityLabel, readableText } from '../../logs/text.ts';
+import { type LogRow, VIEW_LINES } from '../../logs/log-types.ts';
+import { shownLine } from '../../logs/shown-line.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import type { LogLine } from '../../model/observation.ts';
 import { type TimeZone, wallMs } from '../../model/text/time-zone.ts';
@@ -30,7 +30,7 @@ export type LogFormat = {
   /** 0 if there is only one unit. */
   readonly unitWidth: number;
   readonly textWidth: number;
-  readonly isWrapped: boolean;
+  readonly isRaw: boolean;
 };
 
 /** Returns the width of a column of names; 0 if there is only one name, which then needs no column. */
@@ -55,30 +55,34 @@ export const logFormat = (logs: LogsState, columns: number, timeZone: TimeZone):
   const timeWidth = (hasMillis ? 'hh:mm:ss.mmm' : 'hh:mm:ss').length;
   const prefixColumns = CURSOR_COLUMNS + withGap(timeWidth) + withGap(nodeWidth) + withGap(unitWidth);
   const textWidth = Math.max(TEXT_MIN_COLUMNS, columns - prefixColumns);
-  return { timeZone, hasMillis, nodeWidth, unitWidth, textWidth, isWrapped: logs.wrap };
+  return { timeZone, hasMillis, nodeWidth, unitWidth, textWidth, isRaw: logs.isRaw };
 };
 
-/** Returns a prefix such as "error ", so that colour is not the only sign of a priority; empty below warnings. */
-export const priorityPrefix = ({ priority }: LogLine): string =>
-  priority <= WARNING ? `${priorityLabel(priority)} ` : '';
-
 /** A line's text, cut or wrapped. Ink could do that, but paging must know the heights of rows that are not drawn. */
-export const fittedText = (line: LogLine, { textWidth, isWrapped }: LogFormat): readonly string[] => {
-  const text = `${priorityPrefix(line)}${readableText(line)}`;
-  return isWrapped ? wrap(text, textWidth) : [clip(text, textWidth)];
+export const fittedText = (line: LogLine, { textWidth, isRaw }: LogFormat): readonly string[] => {
+  const { label, text } = shownLine(line);
+  return isRaw ? wrap(line.text, textWidth) : [clip(`${label}${text}`, textWidth)];
 };
 
 type PageRow = {
   readonly row: LogRow;
-  /** The divider above the row: the date of a new day, or the number of older lines that were evicted. */
+  /** The divider above the row: the date of a new day, or `OLDER_LINES`. */
   readonly heading: string | undefined;
 };
 
+/** Stands above the first row if the log has more. */
+export const OLDER_LINES = 'older lines are not shown';
+
+const hasOlderLines = ({ mode, pausedBuffer, buffer }: LogsState): boolean => {
+  if (mode === 'search') return false;
+  const shown = pausedBuffer ?? buffer;
+  const journalRows = shown.rows.filter((row) => row.kind === 'line' && row.line.file === undefined);
+  const byNode = [...Map.groupBy(journalRows, ({ node }) => node).values()];
+  return evictedRowCount(shown) > 0 || byNode.some(({ length }) => length >= VIEW_LINES);
+};
+
 const headingAt = (logs: LogsState, index: number, { timeZone }: LogFormat): string | undefined => {
-  if (index === 0) {
-    const evicted = evictedRowCount(logs.pausedBuffer ?? logs.buffer);
-    return evicted > 0 ? `${evicted} older lines are no longer kept` : undefined;
-  }
+  if (index === 0) return hasOlderLines(logs) ? OLDER_LINES : undefined;
   const [previousRow, row] = logRows(logs).slice(index - 1, index + 1);
   if (previousRow?.kind !== 'line' || row?.kind !== 'line') return undefined;
   const day = dayOf(row.line.atMs, timeZone);
@@ -94,7 +98,7 @@ const collectRows = (logs: LogsState, format: LogFormat, index: number, directio
     const row = allRows[rowIndex];
     if (row === undefined) break;
     const heading = headingAt(logs, rowIndex, format);
-    const textRows = row.kind === 'line' && format.isWrapped ? fittedText(row.line, format).length : 1;
+    const textRows = row.kind === 'line' && format.isRaw ? fittedText(row.line, format).length : 1;
     rows.push({ row, heading });
     free -= heading === undefined ? textRows : textRows + 1;
   }

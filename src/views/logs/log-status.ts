@@ -3,10 +3,19 @@
 import type { Tone } from '../../hooks/screen/theme.ts';
 import { droppedLineCount } from '../../logs/buffer.ts';
 import { EVERY_PRIORITY, filterRows } from '../../logs/filter-rows.ts';
-import { SEARCH_HOURS } from '../../logs/log-types.ts';
-import { priorityLabel } from '../../logs/text.ts';
+import { type LogBuffer, SEARCH_HOURS } from '../../logs/log-types.ts';
+import { priorityLabel, unreadFilesProblem } from '../../logs/text.ts';
 import { plural } from '../../model/text/phrases.ts';
-import { bottomRowIndex, type LogsState, linesSincePause, logRows } from '../../state/logs/state.ts';
+import { keyLabel } from '../../state/keys/bindings.ts';
+import {
+  bottomRowIndex,
+  isSearchingOlder,
+  type LogsState,
+  linesSincePause,
+  logRows,
+  olderMatchesOf,
+  unfilteredRows,
+} from '../../state/logs/state.ts';
 import type { AppState } from '../../state/state.ts';
 import { clockNotes, type LogNote } from '../log-format.ts';
 import { dayOf } from './log-page.ts';
@@ -15,9 +24,9 @@ const NODE_NOTES_MAX = 3;
 const TRUNCATED_NOTE = 'too many matches: the older ones are left out';
 
 const MODE_LABELS: Readonly<Record<LogsState['mode'], string>> = {
-  boot: '',
+  latest: '',
   previous: 'previous boot',
-  earlier: 'journal at an earlier time',
+  earlier: 'at an earlier time',
   run: 'current run',
   search: `last ${SEARCH_HOURS} h`,
 };
@@ -68,24 +77,28 @@ const readingStatusFlag = (logs: LogsState): LogFlag => {
     : { text: 'could not be read', tone: 'degraded' };
 };
 
-const searchText = ({ subject, search, pausedBuffer, buffer, priority, onlyMatches }: LogsState): string => {
+const searchText = (logs: LogsState): string => {
+  const { subject, search, priority, onlyMatches } = logs;
   if (search.text === '' || search.text === subject.text) return '';
-  const { rows } = pausedBuffer ?? buffer;
-  const { length } = filterRows(rows, { priority, search: search.text, isOnly: true });
-  return `${onlyMatches ? 'only ' : ''}/${search.text}: ${plural(length, 'line')}`;
+  const { length } = filterRows(unfilteredRows(logs), { priority, search: search.text, isOnly: true });
+  const progress = isSearchingOlder(logs) ? ' so far' : '';
+  return `${onlyMatches ? 'only ' : ''}/${search.text}: ${plural(length, 'line')}${progress}`;
 };
 
+/** Names the lowest level that is shown, and the key that shows the others. */
+const levelText = (state: AppState, { priority }: LogsState): string =>
+  priority >= EVERY_PRIORITY ? '' : `${priorityLabel(priority)}+ (${keyLabel(state, 'logs-level')})`;
+
 /** Returns the flags in the log's title row. The date of the last visible row is included unless it is today. */
-export const logFlags = ({ nowMs, timeZone }: AppState, logs: LogsState): readonly LogFlag[] => {
-  const { priority } = logs;
+export const logFlags = (state: AppState, logs: LogsState): readonly LogFlag[] => {
+  const { nowMs, timeZone } = state;
   const dropped = droppedLineCount(logs.buffer);
   const lastVisibleRow = logRows(logs)[bottomRowIndex(logs) - 1];
   const day = lastVisibleRow?.kind === 'line' ? dayOf(lastVisibleRow.line.atMs, timeZone) : '';
-  const level = priority >= EVERY_PRIORITY ? '' : `${priorityLabel(priority)}${priority === 0 ? '' : '+'}`;
   const flags: readonly LogFlag[] = [
     { text: day === dayOf(nowMs, timeZone) ? '' : day, tone: 'strong' },
     { text: MODE_LABELS[logs.mode], tone: 'strong' },
-    { text: level, tone: 'strong' },
+    { text: levelText(state, logs), tone: 'strong' },
     { text: searchText(logs), tone: 'strong' },
     { text: dropped === 0 ? '' : `${dropped} dropped`, tone: 'degraded' },
     readingStatusFlag(logs),
@@ -93,9 +106,21 @@ export const logFlags = ({ nowMs, timeZone }: AppState, logs: LogsState): readon
   return flags.filter(({ text }) => text !== '');
 };
 
+const unreadFileNotes = ({ tallies }: LogBuffer): readonly LogNote[] =>
+  [...tallies].flatMap(([subject, { unreadable = [] }]): LogNote | [] => {
+    const problem = unreadFilesProblem(unreadable);
+    return problem ? { subject, message: `${problem.detail}; ${problem.remedy}`, tone: 'degraded' } : [];
+  });
+
 /** Returns notes on nodes whose log is missing, whose clock is off, or whose search results were truncated. */
-export const logNotes = ({ subject, sources, buffer }: LogsState): readonly LogNote[] => {
-  const failureNotes = [...sources].flatMap(([subject, source]): LogNote[] => {
+export const logNotes = (logs: LogsState): readonly LogNote[] => {
+  const { subject, buffer } = logs;
+  // The failure to read a node says more than the failure to search it.
+  const searches = [...(olderMatchesOf(logs)?.sources ?? [])].filter(
+    ([node]) => logs.sources.get(node)?.state !== 'failed',
+  );
+  const sources = [...logs.sources, ...searches];
+  const failureNotes = sources.flatMap(([subject, source]): LogNote[] => {
     if (source.state !== 'failed') return [];
     const remedy = source.remedy === '' ? '' : `; ${source.remedy}`;
     return [{ subject, message: `${source.detail}${remedy}`, tone: 'degraded' }];
@@ -104,11 +129,11 @@ export const logNotes = ({ subject, sources, buffer }: LogsState): readonly LogN
     (nodeLabel): LogNote => ({ subject: nodeLabel, message: subject.why, tone: 'faint' }),
   );
   const clockSkewNotes = [...buffer.tallies].flatMap(([subject, { skewMs }]) => clockNotes(subject, skewMs));
-  const truncatedNodes = [...sources]
+  const truncatedNodes = sources
     .filter(([, source]) => source.state === 'read' && source.isTruncated)
     .map(([node]) => node);
   const nodeLabel = truncatedNodes.length > 1 ? plural(truncatedNodes.length, 'node') : truncatedNodes[0];
-  const nodeNotes = [...failureNotes, ...noLogNotes, ...clockSkewNotes];
+  const nodeNotes = [...failureNotes, ...unreadFileNotes(buffer), ...noLogNotes, ...clockSkewNotes];
   const omittedCount = nodeNotes.length - NODE_NOTES_MAX;
   return [
     ...nodeNotes.slice(0, omittedCount === 1 ? NODE_NOTES_MAX + 1 : NODE_NOTES_MAX),
@@ -122,7 +147,7 @@ export const logNotes = ({ subject, sources, buffer }: LogsState): readonly LogN
 };
 
 export const emptyText = (logs: LogsState): string => {
-  const { rows } = logs.pausedBuffer ?? logs.buffer;
+  const rows = unfilteredRows(logs);
   if (rows.length > 0 && logRows(logs).length === 0) {
     return `The level and the search hide all ${plural(rows.length, 'line')}.`;
   }

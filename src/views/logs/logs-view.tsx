@@ -3,30 +3,26 @@
 import { Box } from 'ink';
 import { Fragment, memo } from 'react';
 import type { Tone } from '../../hooks/screen/theme.ts';
+import { useKeyLabel } from '../../hooks/use-key-label.ts';
 import { usePageLength } from '../../hooks/use-page-length.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import { matchRanges } from '../../logs/filter-rows.ts';
-import { WARNING } from '../../logs/log-types.ts';
+import type { LogMark } from '../../logs/log-types.ts';
+import { shownLine } from '../../logs/shown-line.ts';
 import { markText } from '../../logs/text.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import type { LogLine } from '../../model/observation.ts';
 import { formatClock } from '../../model/text/durations.ts';
 import { plural } from '../../model/text/phrases.ts';
-import type { LogsState } from '../../state/logs/state.ts';
+import { type LogsState, logRows, selectedRowIndex } from '../../state/logs/state.ts';
 import { logTone } from '../log-format.ts';
 import { LogNoteField } from '../log-tail.tsx';
 import { Region, Row, Stack } from '../parts/boxes.tsx';
+import { Clickable } from '../parts/clickable.tsx';
 import { Cell, Highlight, Label, Paragraph } from '../parts/text.tsx';
-import {
-  firstPageLength,
-  fittedText,
-  type LogFormat,
-  logFormat,
-  logPage,
-  priorityPrefix,
-} from './log-page.ts';
+import { firstPageLength, fittedText, type LogFormat, logFormat, logPage, OLDER_LINES } from './log-page.ts';
 import { emptyText, logFlags, logNotes } from './log-status.ts';
 
 /** Stands between two lines: for a new day, a reboot, or lines that are missing. */
@@ -38,27 +34,27 @@ const Divider = memo(({ tone, children }: { readonly tone: Tone; readonly childr
 
 /** Returns the colour of a line. systemd's ordinary messages about a unit are fainter than the unit's own. */
 const toneOf = (line: LogLine): Tone =>
-  line.priority > WARNING && line.from === 'systemd' ? 'faint' : logTone(line);
+  logTone(line) === 'plain' && line.from === 'systemd' ? 'faint' : logTone(line);
 
 type LogRowProps = LogFormat & {
   readonly node: string;
   readonly line: LogLine;
+  readonly seq: number;
   readonly search: string;
-  /** True if this line is the current match of the search. */
-  readonly isMatch: boolean;
+  readonly isSelected: boolean;
 };
 
-const LogRow = memo(({ node, line, search, isMatch, ...format }: LogRowProps) => {
+const LogRow = memo(({ node, line, seq, search, isSelected, ...format }: LogRowProps) => {
   const { cursor } = useTheme().symbols;
   const { timeZone, hasMillis, nodeWidth, unitWidth } = format;
   const fitted = fittedText(line, format).join('\n');
   // The name of the priority is not part of the line, so the search ignores it.
-  const start = priorityPrefix(line).length;
+  const start = format.isRaw ? 0 : shownLine(line).label.length;
   const text = fitted.slice(start);
   return (
-    <Box flexShrink={0}>
+    <Clickable flexShrink={0} targetAt={() => ({ kind: 'log-row', seq })}>
       <Cell tone="key" width={1}>
-        {isMatch && cursor}
+        {isSelected && cursor}
       </Cell>
       <Cell tone="faint" marginRight={1}>
         {formatClock(line.atMs, timeZone)}
@@ -80,9 +76,16 @@ const LogRow = memo(({ node, line, search, isMatch, ...format }: LogRowProps) =>
           {text}
         </Highlight>
       </Cell>
-    </Box>
+    </Clickable>
   );
 });
+
+const MARK_TONES: Readonly<Record<LogMark['kind'], Tone>> = {
+  rebooted: 'strong',
+  cut: 'faint',
+  gap: 'degraded',
+  dropped: 'degraded',
+};
 
 const NOTE_MAX_ROWS = 3;
 
@@ -114,6 +117,10 @@ const VisibleLines = ({ logs }: Props) => {
   const format = logFormat(logs, columns, timeZone);
   usePageLength(firstPageLength(logs, format, height));
   const { rows, overhang } = logPage(logs, format, height);
+  const searchKey = useKeyLabel('filter');
+  const olderHint = logs.mode === 'latest' ? `; ${searchKey} searches them` : '';
+  // While the log is followed, a cursor on its last line would only flicker.
+  const selectedSeq = logs.pausedBuffer && logRows(logs)[selectedRowIndex(logs)]?.seq;
   if (rows.length === 0)
     return (
       <Paragraph marginTop={1} marginLeft={3}>
@@ -124,17 +131,20 @@ const VisibleLines = ({ logs }: Props) => {
     <Stack marginTop={-overhang}>
       {rows.map(({ row, heading }) => (
         <Fragment key={row.seq}>
-          {heading !== undefined && <Divider tone="faint">{heading}</Divider>}
+          {heading !== undefined && (
+            <Divider tone="faint">{heading === OLDER_LINES ? `${heading}${olderHint}` : heading}</Divider>
+          )}
           {row.kind === 'mark' ? (
-            <Divider tone={row.mark.kind === 'rebooted' ? 'strong' : 'degraded'}>
-              {markText(row.node, row.mark)}
+            <Divider tone={MARK_TONES[row.mark.kind]}>
+              {`${markText(row.node, row.mark)}${row.mark.kind === 'cut' ? olderHint : ''}`}
             </Divider>
           ) : (
             <LogRow
               node={row.node}
               line={row.line}
               search={logs.search.text}
-              isMatch={row.seq === logs.matchSeq}
+              seq={row.seq}
+              isSelected={row.seq === selectedSeq}
               {...format}
             />
           )}

@@ -2,6 +2,7 @@
 
 import { Box } from 'ink';
 import type { ComponentType, PropsWithChildren } from 'react';
+import type { TargetAt } from '../../hooks/use-click.ts';
 import { useKeyLabel } from '../../hooks/use-key-label.ts';
 import { useSelector } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
@@ -13,6 +14,7 @@ import { Graphs } from '../curves.tsx';
 import { SubjectPage } from '../detail/subject-page.tsx';
 import { LogTail } from '../log-tail.tsx';
 import { Area, Rule } from '../parts/boxes.tsx';
+import { Clickable, indexAtColumn } from '../parts/clickable.tsx';
 import { Preview } from '../parts/page.tsx';
 import { Label, Span, Spans } from '../parts/text.tsx';
 import { clip, width } from '../text.ts';
@@ -59,18 +61,25 @@ const TabBar = ({ name, open }: { readonly name: string; readonly open: PaneTab 
   const key = useKeyLabel('next-tab');
   const { columns } = useViewport();
   const title = `${clip(name, Math.floor(columns / 2))}:`;
+  const shownTabs = visibleTabs(tabs, open, columns - TAB_BAR_MARGINS - width(title));
+  const targetAt: TargetAt = (column) => {
+    const tab = shownTabs[indexAtColumn([`${title} `, ...shownTabs.map((one) => `[${one}]`)], column) - 1];
+    return tab && { kind: 'pane-tab', tab };
+  };
   return (
     <Rule right={tabs.length > 1 && key && <Label tone="key">{key}</Label>}>
-      <Spans>
-        <Span tone="strong" gap={1} text={title} />
-        {visibleTabs(tabs, open, columns - TAB_BAR_MARGINS - width(title)).map((tab) => (
-          <Span
-            key={tab}
-            tone={tab === open ? 'key' : 'faint'}
-            text={tab === open ? `[${tab}]` : ` ${tab} `}
-          />
-        ))}
-      </Spans>
+      <Clickable targetAt={targetAt}>
+        <Spans>
+          <Span tone="strong" gap={1} text={title} />
+          {shownTabs.map((tab) => (
+            <Span
+              key={tab}
+              tone={tab === open ? 'key' : 'faint'}
+              text={tab === open ? `[${tab}]` : ` ${tab} `}
+            />
+          ))}
+        </Spans>
+      </Clickable>
     </Rule>
   );
 };

@@ -1,5 +1,7 @@
 /** Lists with a cursor. */
+
 import { memo, type PropsWithChildren, type ReactNode } from 'react';
+import type { TargetAt } from '../../hooks/use-click.ts';
 import { useKeyLabel } from '../../hooks/use-key-label.ts';
 import { useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
@@ -8,6 +10,7 @@ import { selectedRow } from '../../state/rows.ts';
 import { scrollToShow } from '../../state/selection.ts';
 import { type ResourceId, topFrame } from '../../state/state.ts';
 import { Area, Bar, Region, Stack } from './boxes.tsx';
+import { Clickable } from './clickable.tsx';
 import { Cell, Label, Span } from './text.tsx';
 
 /** A row whose first column is for the cursor. The selected row is marked from edge to edge. */
@@ -60,11 +63,18 @@ const VisibleRows = <Item,>({ items, idOf, isHeading, isKept, children }: ListPr
   const itemAbove = items[firstIndex - 1];
   const canScrollUp = index < firstIndex + rows - 1;
   const top = itemAbove !== undefined && isHeading?.(itemAbove) && canScrollUp ? firstIndex - 1 : firstIndex;
-  return items
-    .slice(top, top + rows)
-    .map((item, offset) => (
-      <ItemRow key={idOf(item)} item={item} isSelected={top + offset === index} cells={children} />
-    ));
+  const visibleItems = items.slice(top, top + rows);
+  const targetAt: TargetAt = (_, row) => {
+    const item = visibleItems[row];
+    return item === undefined ? undefined : { kind: 'row', id: idOf(item), scroll: firstIndex };
+  };
+  return (
+    <Clickable flexDirection="column" flexShrink={0} targetAt={targetAt}>
+      {visibleItems.map((item, offset) => (
+        <ItemRow key={idOf(item)} item={item} isSelected={top + offset === index} cells={children} />
+      ))}
+    </Clickable>
+  );
 };
 
 /** The rows of the current view, scrolled so that the cursor is visible. Only visible rows are rendered. */

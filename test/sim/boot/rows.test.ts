@@ -5,14 +5,13 @@
 
 import { describe, expect, it } from 'vitest';
 import { bootOf, unfoldedBoot } from '../../../src/state/boot.ts';
-import type { Effect } from '../../../src/state/effects.ts';
 import { press } from '../../../src/state/keys/resolve.ts';
 import { resolveTarget } from '../../../src/state/resolve-target.ts';
+import { rowText } from '../../../src/state/row-text.ts';
 import { rowIds, selectedRow } from '../../../src/state/rows.ts';
 import { topFrame } from '../../../src/state/state.ts';
 import type { AppStore } from '../../../src/state/store.ts';
 import { watchBoot } from '../../helpers/boot-cluster.ts';
-import { runPaletteCommand } from '../../helpers/keys.ts';
 import { runScriptOn } from '../../unit/demo/shells.ts';
 
 const openBootViewAt = (toMs: number, options: Parameters<typeof watchBoot>[0] = {}) => {
@@ -78,20 +77,12 @@ describe('the rows of the first-boot view', () => {
     expect(bootOf(store.getState()).done).toBeGreaterThan(pausedProgress.done);
   });
 
-  it('the copy command copies the boot progress of the selected node as one line of text', () => {
+  it('a screen reader gets the boot progress of the selected node as one line of text', () => {
     const { store } = openBootViewAt(22_000);
-    const copied: Effect[] = [];
-    store.onEffect((effect) => copied.push(effect));
     press(store, ['g', 'j', 'j']);
-    runPaletteCommand(store, 'copy');
-    expect(copied).toEqual([
-      {
-        kind: 'copy',
-        text: expect.stringMatching(
-          /^node03 boot: 4 of 15 steps done, flaredb starting 0:0\d of about 0:15$/u,
-        ),
-      },
-    ]);
+    expect(rowText(store.getState())).toMatch(
+      /^node03 boot: 4 of 15 steps done, flaredb starting 0:0\d of about 0:15$/u,
+    );
   });
 });
 

@@ -7,6 +7,7 @@ import { describe, expect, it } from 'vitest';
 import { chooseJournals, journalQueryFromFlags } from '../../../src/commands/logs.ts';
 import { loadConfig } from '../../../src/config/load.ts';
 import type { Config } from '../../../src/config/types.ts';
+import { parsePastTime } from '../../../src/model/text/past-time.ts';
 import { resultOrRefusalText } from '../../helpers/refusal.ts';
 
 const buildConfig = (change: (buildConfig: Config) => Config = (same) => same): Config => {
@@ -84,5 +85,22 @@ describe('the journal query', () => {
   it('the journal query expresses --since as an age that refers to the same moment, however late the query is sent', () => {
     const { queryFor } = journalQueryFromFlags({ since: twoHoursAgo }, 1e12);
     expect([queryFor(part, 1e12).since, queryFor(part, 1e12 + 4500).since]).toEqual(['-7200s', '-7205s']);
+  });
+});
+
+describe('the times of plasmatop logs', () => {
+  const at = (hours: number, date = 23) => new Date(2026, 10, date, hours).getTime();
+  const spanOf = (since: string, until: string) =>
+    resultOrRefusalText(() =>
+      journalQueryFromFlags({ since: parsePastTime(since), until: parsePastTime(until) }, at(10)),
+    );
+
+  it('a time of day after --until is the first one after --since', () => {
+    expect(spanOf('09:00', '12:00')).toMatchObject({ fromMs: at(9), untilMs: at(12) });
+    expect(spanOf('23:00', '01:00')).toMatchObject({ fromMs: at(23, 22), untilMs: at(1) });
+  });
+
+  it('an end before the start is refused', () => {
+    expect(spanOf('1h', '2h')).toMatch(/--until is earlier than --since/u);
   });
 });

@@ -1,10 +1,17 @@
 /** Tests the state of the logs view on a sample store: which journals it opens, scrolling, searching and modes. */
 
 import { describe, expect, it } from 'vitest';
-import type { LogRequest, LogRow } from '../../../src/logs/log-types.ts';
+import type { LogEntry, LogRequest, LogRow } from '../../../src/logs/log-types.ts';
 import type { Effect } from '../../../src/state/effects.ts';
 import { availability, type Command, liveBindings } from '../../../src/state/keys/bindings.ts';
-import { bottomRowIndex, type LogsState, linesSincePause, logRows } from '../../../src/state/logs/state.ts';
+import { press } from '../../../src/state/keys/resolve.ts';
+import {
+  bottomRowIndex,
+  type LogsState,
+  linesSincePause,
+  logRows,
+  selectedRecord,
+} from '../../../src/state/logs/state.ts';
 import { logSubjectOf } from '../../../src/state/logs/subject.ts';
 import { topFrame } from '../../../src/state/state.ts';
 import type { AppStore } from '../../../src/state/store.ts';
@@ -49,7 +56,7 @@ describe('the log of the selected row', () => {
     expect(topFrame(store.getState().ui).view).toBe('logs');
     expect(logRequests(effects)).toMatchObject([
       {
-        mode: 'boot',
+        mode: 'latest',
         parts: ['node01', 'node02', 'node03'].map((node) => ({ node, units: ['chainfire.service'] })),
       },
     ]);
@@ -142,8 +149,11 @@ describe('scrolling in a log', () => {
     runCommands(store, 'move-first');
     expect(bottomLineText(store)).toBe('line 21');
     runCommands(store, 'move-up');
-    expect(bottomLineText(store)).toBe('line 21');
-    runCommands(store, 'move-down');
+    expect([bottomLineText(store), ...rowTexts(selectedRecord(logsOf(store)))]).toEqual([
+      'line 21',
+      'line 20',
+    ]);
+    runCommands(store, 'move-down', 'move-down');
     expect(bottomLineText(store)).toBe('line 22');
     for (let press = 0; press < 9; press += 1) runCommands(store, 'page-down');
     expect(bottomLineText(store)).toBe('line 100');
@@ -170,8 +180,8 @@ describe('a search in a log', () => {
     runCommands(store, 'search-keep');
   };
   const matchedText = (store: AppStore): string | undefined => {
-    const { buffer, matchSeq } = logsOf(store);
-    const row = buffer.rows.find(({ seq }) => seq === matchSeq);
+    const { buffer, selectedSeq } = logsOf(store);
+    const row = buffer.rows.find(({ seq }) => seq === selectedSeq);
     return row?.kind === 'line' ? row.line.text : undefined;
   };
 
@@ -185,7 +195,7 @@ describe('a search in a log', () => {
     expect(matchedText(store)).toBe('line 39');
     expect(store.getState().ui.notice?.text).toBe('No line below matches LINE 3');
     const logs = logsOf(store);
-    const matchIndex = logRows(logs).findIndex(({ seq }) => seq === logs.matchSeq);
+    const matchIndex = logRows(logs).findIndex(({ seq }) => seq === logs.selectedSeq);
     expect(bottomRowIndex(logs) - matchIndex).toBeGreaterThan(0);
     expect(bottomRowIndex(logs) - matchIndex).toBeLessThanOrEqual(21);
   });
@@ -193,7 +203,7 @@ describe('a search in a log', () => {
   it('a log search without a match shows a notice and does not scroll', () => {
     const { store } = openLogWithLines();
     searchFor(store, 'zebra');
-    expect(store.getState().ui.notice?.text).toBe('No line matches zebra');
+    expect(store.getState().ui.notice?.text).toBe('The nodes are searching older lines for zebra …');
     expect(logsOf(store).pausedBuffer).toBeUndefined();
   });
 
@@ -219,7 +229,7 @@ describe('the content of a log', () => {
     runCommands(store, 'logs-previous-boot');
     expect(logsOf(store).buffer.rows).toEqual([]);
     runCommands(store, 'logs-previous-boot');
-    expect(logRequests(effects).map(({ mode }) => mode)).toEqual(['boot', 'previous', 'boot']);
+    expect(logRequests(effects).map(({ mode }) => mode)).toEqual(['latest', 'previous', 'latest']);
     const sessions = logRequests(effects).map(({ session }) => session);
     expect(new Set(sessions).size).toBe(3);
   });
@@ -270,4 +280,64 @@ describe('the content of a log', () => {
       text: '2026-11-23T14:02:31.001Z node01 chainfire.service error: bad\n',
     });
   });
+});
+
+describe('a search in a log that goes further back than what was read', () => {
+  const search = (store: AppStore, text: string): void => press(store, ['/', ...text, 'enter']);
+  const answer = (store: AppStore, matchesOf: string, node: string, ...entries: LogEntry[]): void =>
+    store.dispatch({
+      kind: 'logs',
+      update: {
+        session: logsOf(store).session,
+        batches: [{ node, entries, shed: 0 }],
+        sources: new Map([[node, { state: 'read' }]]),
+        matchesOf,
+      },
+    });
+
+  it('asks the nodes, and goes to their newest match', () => {
+    const { store, effects } = openLogWithLines();
+    search(store, 'needle');
+    expect(effects.at(-1)).toMatchObject({ kind: 'search-open-log', text: 'needle', parts: { length: 3 } });
+    expect(store.getState().ui.notice?.text).toMatch(/searching older lines/u);
+    answer(store, 'needle', 'node01', logEntry(-900_000, 'needle 1'), logEntry(-800_000, 'needle 2'));
+    expect(rowTexts(selectedRecord(logsOf(store)))).toEqual(['needle 2']);
+    expect(store.getState().ui.notice).toBeUndefined();
+  });
+
+  it('lists a line once that was both read and found, and drops the older ones with the search', () => {
+    const { store } = openLogWithLines(3);
+    search(store, 'line');
+    answer(store, 'line', 'node01', logEntry(-2000, 'line 0'), ...numberedLogBatch('node01', 3).entries);
+    expect(rowTexts(logRows(logsOf(store)))).toEqual(['line 0', 'line 1', 'line 2', 'line 3']);
+    press(store, ['/', 'esc']);
+    expect(logRows(logsOf(store))).toHaveLength(3);
+  });
+
+  it('says that nothing matches only when all nodes have answered, and ignores the answer to an earlier search', () => {
+    const { store } = openLogWithLines();
+    search(store, 'needle');
+    answer(store, 'other', 'node01', logEntry(-900_000, 'other needle'));
+    for (const node of ['node01', 'node02']) answer(store, 'needle', node);
+    expect(store.getState().ui.notice?.text).toMatch(/searching older lines/u);
+    answer(store, 'needle', 'node03');
+    expect(store.getState().ui.notice?.text).toBe('No line matches needle in the last 24 h.');
+  });
+});
+
+it('the copy key copies the selected error with its stack trace', () => {
+  const { store, effects } = openLogWithLines(2);
+  const texts = [
+    'java.io.IOException: full',
+    'at shop.Store.save(Store.java:7)',
+    'at shop.Main.run(Main.java:3)',
+    'next',
+  ];
+  const entries = texts.map((text, index) => logEntry(5000 + index, text));
+  dispatchLogBatches(store, [{ node: 'node02', entries, shed: 0 }]);
+  press(store, ['k', 'c']);
+  const [effect] = effects.filter((one) => one.kind === 'copy');
+  expect(effect?.text.split('\n').map((line) => line.replace(/^\S+ node02 \S+ /u, ''))).toEqual(
+    texts.slice(0, 3),
+  );
 });

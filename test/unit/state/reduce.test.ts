@@ -145,7 +145,7 @@ describe('the cursor', () => {
     expect(selectedRow(store.getState())).toBe('instance:chainfire@node02');
   });
 
-  it('clearing a filter that hid the selected row returns the cursor to that row', () => {
+  it('clearing a filter that hid the selected row leaves the cursor on the row that the filter found', () => {
     const store = sampleStore('healthy');
     runCommands(store, 'move-last');
     const selectedId = selectedRow(store.getState());
@@ -153,7 +153,7 @@ describe('the cursor', () => {
     expect(selectedRow(store.getState())).not.toBe(selectedId);
     expect(rowIds(store.getState(), topFrame(store.getState().ui))).toContain(selectedRow(store.getState()));
     press(store, ['esc']);
-    expect(selectedRow(store.getState())).toBe(selectedId);
+    expect(selectedRow(store.getState())).toBe('service:chainfire');
   });
 
   it('the selected event stays on the same screen line when newer events arrive', () => {
@@ -289,12 +289,16 @@ describe('a stall of the console process', () => {
 });
 
 describe('actions', () => {
-  it('the copy command copies the name and state of the selected row', () => {
+  it('the copy command copies the diagnosis, and in the events the selected one', () => {
     const store = sampleStore('quorum-lost');
     const effects: Effect[] = [];
     store.onEffect((effect) => effects.push(effect));
-    runCommands(store, 'unfold', 'move-down', 'move-down', 'copy');
-    expect(effects).toEqual([{ kind: 'copy', text: expect.stringMatching(/^chainfire@node02 down /u) }]);
+    runCommands(store, 'unfold', 'move-down', 'move-down', 'copy', 'view-events', 'copy');
+    expect(effects).toMatchObject([
+      { kind: 'copy-diagnosis', cluster: { verdict: 'down' } },
+      { kind: 'read-journals' },
+      { kind: 'copy', text: expect.stringMatching(/^\d\d:\d\d:\d\d /u) },
+    ]);
   });
 
   it('an action stays on the screen until the operator has acknowledged its outcome', () => {

@@ -42,7 +42,7 @@ describe('the cursor', () => {
     expect(cursorRow(screen.text())).toContain('novanet');
   });
 
-  it('a cursor that the operator has moved stops following failures until Esc is pressed', () => {
+  it('a cursor that the operator has moved stops following failures, also after Esc, and n goes to the next one', () => {
     const store = sampleStore('healthy');
     const screen = mount(store);
     poll(store, 'fiberlb');
@@ -52,7 +52,8 @@ describe('the cursor', () => {
     expect(cursorRow(screen.press('g'))).toContain('chainfire');
     // Nothing follows Esc within the read, so the keyboard would wait for the rest of a key.
     store.dispatch({ kind: 'command', command: 'back' });
-    expect(cursorRow(screen.text())).toContain('novanet');
+    expect(cursorRow(screen.text())).toContain('chainfire');
+    expect(cursorRow(screen.press('n'))).toContain('novanet');
   });
 
   it('the cursor stays on a recovered service whose page the operator opened during the failure', () => {

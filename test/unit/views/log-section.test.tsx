@@ -61,19 +61,24 @@ describe('the log of an instance', () => {
   it('the log of an instance colours errors and warnings, and wraps a long error but no ordinary line', async () => {
     const store = sampleStore('healthy');
     const text = 'cannot open the write-ahead log at its end';
+    const ordinaryText = text.replace('cannot', 'safely');
     observe(
       store,
-      logBatch(logLine(1, { priority: 3, text }), logLine(2, { priority: 4 }), logLine(3, { text })),
+      logBatch(
+        logLine(1, { priority: 3, text }),
+        logLine(2, { priority: 4 }),
+        logLine(3, { text: ordinaryText }),
+      ),
     );
     expect(
       logSectionLines(store, 40)
         .slice(2)
         .map((row) => row.trim()),
     ).toEqual([
-      '14:02:32  cannot open the write-ahead',
-      'log at its end',
-      '14:02:33  line 2',
-      '14:02:34  cannot open the write-ahea…',
+      '14:02:32  error cannot open the',
+      'write-ahead log at its end',
+      '14:02:33  warning line 2',
+      '14:02:34  safely open the write-ahea…',
     ]);
     const screen = await openScreen(store, 40, 80);
     for (const key of ['2', 'l', '\r']) await screen.press(key);
@@ -220,14 +225,14 @@ it("leaves plasmatop's own requests and their rejections out of the log pane", (
   const instances = [...store.getState().cluster.instances.values()].filter(({ id }) => id === INSTANCE_ID);
   expect(
     linesOf(textOf(<LogTail scope={{ name: '', instances, wholeNodes: [] }} />, store.getState())),
-  ).toEqual([expect.stringContaining('line 0'), expect.stringContaining('L also shows')]);
+  ).toEqual([expect.stringContaining('line 0'), expect.stringContaining('L opens the whole log')]);
 });
 
 it.each([
   [
     'the message of a logfmt line first',
     ['ts=12:00 level=warn caller=a.go msg="disk \\"a\\" is slow" ms=40'],
-    'WARN disk "a" is slow  caller=a.go ms=40',
+    'warning disk "a" is slow  caller=a.go ms=40',
   ],
   [
     'a rejected request for the page of a check',
@@ -235,11 +240,11 @@ it.each([
     '"GET /health HTTP/1.1" 403 2 -',
   ],
   [
-    'the path of a request first',
+    'the status and the path of a request first, in any format',
     ['<address>:38215 [31/Dec/2026:18:39:17.052] web/a 0/0/0/2/2 200 378 "GET /cart HTTP/1.1"'],
-    'GET /cart  <address>:38215 web/a 0/0/0/2/2 200 378',
+    `200  ${'GET /cart'.padEnd(28)}  <address>:38215 web/a 0/…`,
   ],
-  ['a logfmt line that was cut', ['level=info msg="start with a long…'], 'INFO start with a long…'],
+  ['a logfmt line that was cut', ['level=info msg="start with a long…'], 'start with a long…'],
   ['a line unchanged that only begins like logfmt', ['a=1 msg=x and more'], 'a=1 msg=x and more'],
   [
     'a stack trace as one line',

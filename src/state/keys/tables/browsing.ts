@@ -84,7 +84,17 @@ export const BROWSING_KEYS = [
     title: 'next tab',
     help: 'Switch the pane of the selected or marked rows: log, requests, errors, checks, processes with ports, graphs, versions. Only tabs with content are offered.',
     enabled: (state) => paneTabsOf(state).length > 0 || 'nothing is selected',
-    run: openNextTab,
+    run: (state) => openNextTab(state, 1),
+  },
+  {
+    chords: ['shift-tab'],
+    command: 'previous-tab',
+    kind: 'move',
+    scopes: ['tree', 'nodes'],
+    title: 'previous tab',
+    help: 'Go back to the previous tab of the pane.',
+    enabled: (state) => paneTabsOf(state).length > 0 || 'nothing is selected',
+    run: (state) => openNextTab(state, -1),
   },
   {
     chords: [],

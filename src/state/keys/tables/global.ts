@@ -15,7 +15,7 @@ import { type StateChange, withEffect, withTerminalHandover, withUi } from '../.
 import { runningRollout, toggleRolloutPause } from '../../rollouts.ts';
 import { rowText } from '../../row-text.ts';
 import { selectedEvent } from '../../rows.ts';
-import { type AppState, topFrame } from '../../state.ts';
+import { type AppState, displayedData, topFrame } from '../../state.ts';
 import { showEvents, showView, stepBack, toggleHelp } from '../../view-stack.ts';
 import { INPUT_SCOPES, type KeyRow } from '../binding.ts';
 import { needsNoRunningAction, needsRecording } from '../conditions.ts';
@@ -79,6 +79,13 @@ const pauseTitle = (state: AppState): string => {
   if (rollout !== undefined)
     return `${rollout.pendingRequest === 'pause' ? 'continue' : 'pause'} ${verbPhrase(rollout.plan.verb)}`;
   return state.logs?.pausedBuffer === undefined ? 'pause' : 'follow';
+};
+
+const copy = (state: AppState): StateChange => {
+  const text = ['events', 'action'].includes(topFrame(state.ui).view) ? rowText(state) : undefined;
+  if (text !== undefined) return { state, effects: [{ kind: 'copy', text }], notice: `Copied: ${text}` };
+  const { cluster } = displayedData(state);
+  return { state, effects: [{ kind: 'copy-diagnosis', cluster }], notice: 'Copied the diagnosis.' };
 };
 
 export const GLOBAL_KEYS = [
@@ -160,17 +167,13 @@ export const GLOBAL_KEYS = [
     run: goToTime('now'),
   },
   {
-    chords: [],
+    chords: ['c'],
     command: 'copy',
     scopes: CLUSTER_VIEWS,
     title: 'copy',
-    help: 'Copy the text of the selected row to the clipboard; works in remote sessions and tmux (OSC 52).',
-    run: (state) => {
-      const text = rowText(state);
-      return text === undefined
-        ? state
-        : { state, effects: [{ kind: 'copy', text }], notice: `copied: ${text}` };
-    },
+    help: 'Copy the whole diagnosis to the clipboard, as text for a chat. In the events: the selected one. This works in remote sessions and tmux (OSC 52).',
+    footer: (state) => displayedData(state).cluster.verdict !== 'ok',
+    run: copy,
   },
   {
     chords: [],
@@ -210,7 +213,7 @@ export const GLOBAL_KEYS = [
   ),
   moveKey(['G', 'end'], 'move-last', 'last', 'Go to the last row. In a log: follow new lines.', (state) =>
     state.logs?.mode === 'earlier' && topFrame(state.ui).view === 'logs'
-      ? startReading(state, state.logs.subject, 'boot')
+      ? startReading(state, state.logs.subject, 'latest')
       : moveCursor(state, Infinity),
   ),
   moveKey(['pagedown'], 'page-down', 'page down', 'Move down one page.', (state) =>

@@ -14,6 +14,7 @@ import {
   withDialog,
 } from '../../dialog.ts';
 import { droppableFixDialog, fixWithoutSelectedStep, selectNextFixStep } from '../../fix-dialog.ts';
+import { recallCommand } from '../../input-history.ts';
 import { withPlanRequest, withUi } from '../../outcome.ts';
 import { reloadAlternative } from '../../rollouts.ts';
 import { editText } from '../../text-input.ts';
@@ -196,7 +197,7 @@ export const PALETTE_KEYS = [
     chords: ['up', 'ctrl-p'],
     command: 'palette-up',
     title: 'previous',
-    help: 'Select the previous entry.',
+    help: 'Select the previous entry. On the first one, recall what was chosen before.',
   }),
 ] as const satisfies readonly KeyRow[];
 
@@ -219,6 +220,23 @@ export const TYPING_KEYS = [
     help: 'Discard the typed command.',
     footer: true,
     run: withCommandLine,
+  },
+  {
+    chords: ['up', 'ctrl-p'],
+    command: 'command-line-older',
+    scopes: ['command-line'],
+    title: 'history',
+    help: 'Recall the previous command.',
+    footer: ({ ui }) => ui.history.commandLine.length > 0,
+    run: (state) => recallCommand(state, 1),
+  },
+  {
+    chords: ['down', 'ctrl-n'],
+    command: 'command-line-newer',
+    scopes: ['command-line'],
+    title: 'newer',
+    help: 'Recall the next command.',
+    run: (state) => recallCommand(state, -1),
   },
   {
     chords: ['enter'],

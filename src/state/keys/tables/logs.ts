@@ -2,9 +2,11 @@
  * The rows of the key table for the logs view, and the key that opens it. A row's `enabled` returns true or the reason
  * why the key is disabled, and a row without `chords` is only in the command palette.
  */
+
 import { nextPriority } from '../../../logs/filter-rows.ts';
 import { SEARCH_HOURS } from '../../../logs/log-types.ts';
 import { rowLine } from '../../../logs/text.ts';
+import { plural } from '../../../model/text/phrases.ts';
 import {
   clearLogSearch,
   findMatch,
@@ -15,7 +17,7 @@ import {
   submitSearch,
   withLogs,
 } from '../../logs/reduce.ts';
-import { type LogsState, logRows } from '../../logs/state.ts';
+import { type LogsState, logRows, selectedRecord, selectedRowIndex } from '../../logs/state.ts';
 import { logSubjectOf } from '../../logs/subject.ts';
 import { type StateChange, withTerminalHandover } from '../../outcome.ts';
 import type { AppState } from '../../state.ts';
@@ -57,7 +59,7 @@ export const LOGS_KEYS = [
     command: 'logs',
     scopes: [...LIST_VIEWS, 'first-boot', 'steps', 'detail', 'action', 'what-if'],
     title: 'logs',
-    help: 'Follow the journal of the selected service, step or node. On the row of a service: of all its nodes together.',
+    help: 'Follow the journal and the log files of the selected service, step or node. On the row of a service: of all its nodes together.',
     footer: true,
     ...commandWithTarget(logSubjectOf, openLogs),
   },
@@ -81,7 +83,7 @@ export const LOGS_KEYS = [
     chords: ['/'],
     command: 'filter',
     title: 'search',
-    help: 'Search with a regular expression, and go to the last match. A part that begins with ! hides the lines that match it, as in `5\\d\\d !health`. `@03:10` goes to that time.',
+    help: `Search with a regular expression, and go to the last match. The nodes add the older matches of the last ${SEARCH_HOURS} hours. A part that begins with ! hides the lines that match it, as in \`5\\d\\d !health\`. \`@03:10\` goes to that time.`,
     footer: true,
     run: (state, logs) => withLogs(state, { search: { ...logs.search, typing: true } }),
   }),
@@ -116,33 +118,47 @@ export const LOGS_KEYS = [
     chords: [],
     command: 'logs-previous-boot',
     title: 'previous boot',
-    help: 'Show the end of the previous boot, or follow this boot again.',
+    help: 'Show the end of the previous boot, or follow the latest lines again.',
     footer: true,
     when: isUnitLog,
     enabled: needsUnitLog,
-    titleNow: ({ logs }) => logs?.mode === 'previous' && 'this boot',
+    titleNow: ({ logs }) => logs?.mode === 'previous' && 'latest lines',
     run: (state, { subject, mode }) =>
-      startReading(state, subject, mode === 'previous' ? 'boot' : 'previous'),
+      startReading(state, subject, mode === 'previous' ? 'latest' : 'previous'),
   }),
   logsKey({
     chords: [],
     command: 'logs-current-run',
     title: 'this run',
-    help: "Show only the current run of each unit, with systemd's messages about it, or the whole boot again.",
+    help: "Show only the current run of each unit, with systemd's messages about it, or the whole log again.",
     footer: true,
     when: isUnitLog,
     enabled: needsKnownRuns,
-    titleNow: ({ logs }) => logs?.mode === 'run' && 'whole boot',
-    run: (state, { subject, mode }) => startReading(state, subject, mode === 'run' ? 'boot' : 'run'),
+    titleNow: ({ logs }) => logs?.mode === 'run' && 'whole log',
+    run: (state, { subject, mode }) => startReading(state, subject, mode === 'run' ? 'latest' : 'run'),
   }),
   logsKey({
     chords: ['w'],
-    command: 'logs-wrap',
-    title: 'wrap',
-    help: 'Wrap long lines, or cut them.',
+    command: 'logs-raw',
+    title: 'raw',
+    help: 'Show the lines as they were logged, with all prefixes, and wrap long ones; or only their messages again.',
     footer: true,
-    titleNow: ({ logs }) => logs?.wrap && 'cut',
-    run: (state, logs) => withLogs(state, { wrap: !logs.wrap }),
+    titleNow: ({ logs }) => logs?.isRaw && 'messages',
+    run: (state, logs) => withLogs(state, { isRaw: !logs.isRaw }),
+  }),
+  logsKey({
+    chords: ['c'],
+    command: 'copy',
+    title: 'copy',
+    help: 'Copy the selected record, with its stack trace, to the clipboard.',
+    footer: true,
+    enabled: ({ logs }) =>
+      logs === undefined || logRows(logs)[selectedRowIndex(logs)]?.kind === 'line' || 'no line is selected',
+    run: (state, logs) => {
+      const lines = selectedRecord(logs).map(rowLine);
+      const notice = `Copied ${plural(lines.length, 'line')}: ${lines[0]}`;
+      return { state, effects: [{ kind: 'copy', text: lines.join('\n') }], notice };
+    },
   }),
   logsKey({
     chords: [],

@@ -124,14 +124,37 @@ test('delivers each line exactly once across a rename, a truncation and a deleti
   expect(await readNewLines()).toEqual([]);
 });
 
-test('readFiles returns the 502 line of an access log, but not the 200 or 404 lines, if showsFailures is set, and no lines otherwise', async () => {
+test('readFiles returns every line of an access log to a viewer, and none otherwise', async () => {
   const request = (status: number) => `203.0.113.9 - - "GET /cart?id=7 HTTP/1.1" ${status} 12`;
   const { shell } = fakeNode({
     '/var/log/nginx/access.log': `${[200, 502, 404].map(request).join('\n')}\nunknown format\n`,
   });
-  const { entries } = await readFiles(shell, OWNERS, { ...READ_OPTIONS, showsFailures: true });
-  expect(entries.map(({ line }) => line.text)).toEqual([request(502)]);
+  const { entries } = await readFiles(shell, OWNERS, { ...READ_OPTIONS, isForViewer: true });
+  expect(entries.map(({ line }) => line.text)).toEqual([...[200, 502, 404].map(request), 'unknown format']);
+  const errors = await readFiles(shell, OWNERS, { ...READ_OPTIONS, isForViewer: true, priority: 3 });
+  expect(errors.entries.map(({ line }) => line.text)).toEqual([request(502)]);
   expect((await readFiles(shell, OWNERS, READ_OPTIONS)).entries).toEqual([]);
+});
+
+test('a viewer gets the lines of a past time from far back in a file, and learns where the reading of a file begins', async () => {
+  const startMs = Math.floor(Date.now() / 1000) * 1000 - 6_000_000;
+  const lines = Array.from(
+    { length: 5000 },
+    (_, index) => `${new Date(startMs + index * 1000).toISOString()} line ${index}\n`,
+  );
+  const { shell } = fakeNode({ '/var/log/shop.log': lines.join('') });
+  const past = await readFiles(shell, OWNERS, {
+    ...READ_OPTIONS,
+    isForViewer: true,
+    untilMs: startMs + 2000,
+  });
+  expect([past.entries.map(({ line }) => line.text), past.cuts]).toEqual([
+    ['line 0', 'line 1', 'line 2'],
+    [],
+  ]);
+  const { entries, cuts } = await readFiles(shell, OWNERS, { ...READ_OPTIONS, isForViewer: true });
+  expect(entries.at(-1)?.line.text).toBe('line 4999');
+  expect(cuts).toEqual([{ path: '/var/log/shop.log', atUs: entries[0]?.atUs }]);
 });
 
 test('reads and searches only the end of a file of 5 GB, and searches access logs', async () => {

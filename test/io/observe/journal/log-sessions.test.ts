@@ -125,7 +125,7 @@ it('a log session follows a journal, and closes its command when it is closed', 
     opened.resume();
     opened.write(journalLines(0, 3));
   });
-  const { received, sessions } = await openLogSession(server, 'boot');
+  const { received, sessions } = await openLogSession(server, 'latest');
   await waitFor(() => expect(received.texts()).toEqual(['line 0', 'line 1', 'line 2']));
   expect(received.source()).toEqual({ state: 'live' });
   channel?.write(line(3));
@@ -133,7 +133,7 @@ it('a log session follows a journal, and closes its command when it is closed', 
   expect(received.delivered.every(({ session }) => session === 7)).toBe(true);
   expect(server.commands().filter((command) => command.startsWith('journalctl'))).toEqual([
     expect.stringMatching(
-      /^journalctl --follow --boot --output=json --no-pager .* --lines=500 .*--unit=a\.service$/,
+      /^journalctl --follow --output=json --no-pager .* --boot=all --lines=500 .*--unit=a\.service$/,
     ),
   ]);
   sessions.close();
@@ -148,7 +148,7 @@ it('a log session repeats no line after a broken connection, and marks where lin
       round === 1 ? journalLines(0, 3) : round === 2 ? journalLines(1, 5) : journalLines(900, 902),
     );
   });
-  const { received } = await openLogSession(server, 'boot');
+  const { received } = await openLogSession(server, 'latest');
   await waitFor(() => expect(received.texts()).toHaveLength(3));
   server.drop();
   await waitFor(() => expect(received.texts()).toHaveLength(5));
@@ -167,7 +167,7 @@ it('a log session continues over another connection, and neither loses nor repea
   const unrelatedServer = await startServer(
     (_command, channel) => void channel.write(journalLines(900, 902)),
   );
-  const { received, reconnect } = await openLogSession(first, 'boot');
+  const { received, reconnect } = await openLogSession(first, 'latest');
   await waitFor(() => expect(received.texts()).toHaveLength(3));
   await waitFor(() => expect(received.source()).toEqual({ state: 'live' }));
   await reconnect(second, () => waitFor(() => expect(received.source()).toEqual({ state: 'opening' })));
@@ -210,7 +210,7 @@ it('a log session that lacks permission to read the journal retries with sudo as
     if (command.startsWith('sudo -n ')) channel.write(journalLines(0, 2));
     else finishCommand(channel, 0, '-- No entries --\n', hint);
   });
-  const { received, allowSudo } = await openLogSession(server, 'boot');
+  const { received, allowSudo } = await openLogSession(server, 'latest');
   await waitFor(() => expect(received.source()).toMatchObject({ state: 'failed' }));
   allowSudo();
   await waitFor(() => expect(received.source()).toEqual({ state: 'live' }));
@@ -223,7 +223,7 @@ it('a log session limits a flood, counts the dropped lines and delivers small ba
     channel.write(journalLines(0, count));
     channel.write(line(count, 'the last'));
   });
-  const { received } = await openLogSession(server, 'boot');
+  const { received } = await openLogSession(server, 'latest');
   await waitFor(() => expect(received.texts().at(-1)).toBe('the last'));
   // The first 500 lines are older than the session, so those left out of them are not counted.
   const accountedLines = received.texts().length + received.droppedCount();

@@ -28,7 +28,7 @@ it("an operator can do daily tasks in one console: find a busy process, run a ti
     `sed -i "s#case '/product':#& page('Broken', '', 500);#" /srv/www/current/public/index.php`,
   );
   await session.press('esc', '1', '/', 'nginx', 'enter', 'L');
-  await session.until(/node02 .*"GET \/product\?id=\d+ HTTP\/1\.1" 500 /u);
+  await session.until(/node02 500 {2}GET \/product\?id=\d+ /u);
 });
 
 it('shows versions, and finds what needs a restart, a reload or a reboot after an update', async () => {

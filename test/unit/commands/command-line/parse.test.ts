@@ -103,7 +103,7 @@ describe('the command line parser', () => {
       flags: { nodes: 'log1,ops@db', 'read-only': true },
       args: [],
     });
-    expect((await parse('status', '--nodes', 'a', 'b')).flags).toEqual({ nodes: 'a,b' });
+    expect((await parse('watch', '--nodes', 'a', 'b')).flags).toEqual({ nodes: 'a,b' });
     expect(await parseError('mail')).toContain('If it is a node: plasmatop watch mail');
     expect((await parse('watch', 'mail')).flags).toEqual({ nodes: 'mail' });
     expect((await parse('watch', 'help')).flags).toEqual({ nodes: 'help' });

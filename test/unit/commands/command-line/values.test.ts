@@ -64,6 +64,17 @@ describe('a time', () => {
     ['2026-11-23T09:30', new Date(2026, 10, 23, 9, 30).getTime()],
     ['2026-11-23 09:30:05', new Date(2026, 10, 23, 9, 30, 5).getTime()],
     ['2026-11-23T09:30Z', Date.UTC(2026, 10, 23, 9, 30)],
+    ['-2h', NOW - 7_200_000],
+    ['1 hour ago', NOW - 3_600_000],
+    ['2days 30min ago', NOW - 2 * 86_400_000 - 1_800_000],
+    ['+5min', NOW + 300_000],
+    ['now', NOW],
+    ['tomorrow', new Date(2026, 10, 24).getTime()],
+    ['yesterday 18:00', new Date(2026, 10, 22, 18).getTime()],
+    ['@1795426200', 1_795_426_200_000],
+    ['Mon 2026-11-23 09:30:05.25 UTC', Date.UTC(2026, 10, 23, 9, 30, 5, 250)],
+    ['26-11-23 09:30', new Date(2026, 10, 23, 9, 30).getTime()],
+    ['2026-11-23T09:30:00+01:00', Date.UTC(2026, 10, 23, 8, 30)],
   ])('--since accepts the relative or absolute time %s', async (input, atMs) => {
     expect(await parseFlagValue('logs', 'since', input)).toBe(atMs);
   });
@@ -74,7 +85,7 @@ describe('a time', () => {
     '2026-11-23T09:75',
     '2026-11-23T24:00',
     '',
-    '-2h',
+    '2 fortnights ago',
     '$(reboot)',
     '--file=/etc/shadow',
   ])('--since rejects the invalid time %j', async (input) => {

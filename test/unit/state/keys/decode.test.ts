@@ -51,6 +51,8 @@ describe('one read from the terminal', () => {
     // What kitty and xterm send if another program has left their extended key codes on.
     [`${ESC}[27u${ESC}[99;5u${ESC}[106u${ESC}[106;1:3u`, ['esc', 'ctrl-c', 'j']],
     [`${ESC}[27;5;121~`, ['ctrl-y']],
+    [`${ESC}[<0;17;6M${ESC}[<0;17;6m`, ['press', 'release'].map((mouse) => ({ mouse, column: 16, row: 5 }))],
+    [`${ESC}[Mary`, [{ mouse: 'wheel-down', column: 81, row: 88 }]],
     [`\t${ESC}[Z${ESC}[9;2u`, ['tab', 'shift-tab', 'shift-tab']],
     [`${ESC}OP${ESC}[P${ESC}[11~${ESC}[[A`, ['f1', 'f1', 'f1', 'f1']],
     [`${ESC}[200~qqryy\r!t${ESC}[201~j`, [{ pasted: 'qqryy\r!t' }, 'j']],
@@ -60,8 +62,8 @@ describe('one read from the terminal', () => {
 
   it.each([
     ['focus', `${ESC}[I${ESC}[O`],
-    ['the mouse', `${ESC}[<0;17;6M${ESC}[<0;17;6m`],
-    ['the mouse in the legacy X10 format', `${ESC}[M ry`],
+    ['the right button of the mouse', `${ESC}[<2;17;6M${ESC}[<2;17;6m`],
+    ['the right button in the legacy X10 format', `${ESC}[M"ry`],
     ['a function key', `${ESC}[15~${ESC}OQ${ESC}[[B`],
     ['the cursor position', `${ESC}[12;40R`],
     ['a colour', `${ESC}]11;rgb:1e1e/1e1e/1e1e${ESC}\\`],

@@ -60,10 +60,10 @@ describe('a command with a configured key', () => {
 
   it('a command without a default key can be given a key in the configuration', () => {
     const chordsOf = (entries: Readonly<Record<string, readonly string[]>>) =>
-      withKeys(BINDINGS, keyMap(entries)).find(({ command }) => command === 'copy')?.chords;
+      withKeys(BINDINGS, keyMap(entries)).find(({ command }) => command === 'next-steps')?.chords;
     expect(chordsOf({ shell: ['Z'] })).toEqual([]);
-    expect(chordsOf({ copy: ['Z'] })).toEqual(['Z']);
-    expect(chordsOf({ copy: [] })).toEqual([]);
+    expect(chordsOf({ 'next-steps': ['Z'] })).toEqual(['Z']);
+    expect(chordsOf({ 'next-steps': [] })).toEqual([]);
   });
 
   it('remapping every command does not change the fixed keys for confirming, cancelling, editing text and Ctrl-C', () => {

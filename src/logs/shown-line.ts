@@ -1,0 +1,65 @@
+/** Decides how a log line is shown: its message without the prefixes that every line repeats, and its level. Pure. */
+
+import type { LogLine } from '../model/observation.ts';
+import { formatLatency } from '../model/text/durations.ts';
+import { levelOf, reportsFailure } from './error-line.ts';
+import { ERROR, INFO, WARNING } from './log-types.ts';
+import { withoutPrefix } from './message.ts';
+import { type LoggedRequest, requestIn } from './request-line.ts';
+import { priorityLabel, readableText } from './text.ts';
+
+export type ShownLine = {
+  /** A syslog priority. Most programs log all lines at one priority, so their text and a request's status count too. */
+  readonly severity: number;
+  /** The level that the line states, such as "error ", so that colour is not its only sign; empty below warnings. */
+  readonly label: string;
+  readonly text: string;
+};
+
+/** Paths up to this length are padded, so that the durations stand in a column. */
+const TARGET_COLUMNS = 28;
+const DURATION_COLUMNS = 6;
+
+const severityOfStatus = (status: number): number => {
+  if (status >= 500) return ERROR;
+  return status >= 400 ? WARNING : INFO;
+};
+
+const shownRequest = ({ status, target, durationMs, details }: LoggedRequest): ShownLine => {
+  const duration = durationMs === undefined ? '' : formatLatency(durationMs).padStart(DURATION_COLUMNS);
+  const parts = [`${status}`, target.padEnd(TARGET_COLUMNS), duration, ...details];
+  return { severity: severityOfStatus(status), label: '', text: parts.filter(Boolean).join('  ').trimEnd() };
+};
+
+/** The start of a line of a stack trace is no prefix. */
+const PART_OF_TRACE = /^(?:\s|Caused by:|Exception in thread)/u;
+
+/** The diagnosis also takes weaker words, such as "unknown", for errors. They would colour too many ordinary lines. */
+const PLAIN_FAILURE = /error|exception|fatal|fail|cannot|can't|could not|unable|refused|denied/iu;
+
+const shownMessage = (line: LogLine): ShownLine => {
+  const statedLevel = Math.min(line.priority, levelOf(line.text) ?? line.priority);
+  const text = readableText(line);
+  return {
+    severity:
+      statedLevel > WARNING && PLAIN_FAILURE.test(line.text) && reportsFailure(line) ? ERROR : statedLevel,
+    label: statedLevel <= WARNING ? `${priorityLabel(statedLevel)} ` : '',
+    text: PART_OF_TRACE.test(text) ? text : withoutPrefix(text) || text,
+  };
+};
+
+/** The rows of a log are filtered again with each new batch. */
+const shownLines = new WeakMap<LogLine, ShownLine>();
+
+/** A request is shown as "502  POST /checkout  3.0 s  web/node02", and any other line as its message. */
+export const shownLine = (line: LogLine): ShownLine => {
+  const cached = shownLines.get(line);
+  if (cached !== undefined) return cached;
+  const request = requestIn(line.text);
+  const shown = request ? shownRequest(request) : shownMessage(line);
+  shownLines.set(line, shown);
+  return shown;
+};
+
+/** The label and the text together. */
+export const shownText = (line: LogLine): string => `${shownLine(line).label}${shownLine(line).text}`;
