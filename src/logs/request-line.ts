@@ -27,8 +27,9 @@ const HAPROXY_FORMAT = new RegExp(
 /** nginx's `$request_time`, in seconds: with its usual names, or as the first field that was added to the format. */
 const REQUEST_TIME = /^ (\d{1,6}\.\d{3})(?!\S)| (?:rt|request_time)=(\d{1,6}\.\d{3})(?!\S)/u;
 
-const withoutDash = (text: string | undefined): string | undefined =>
-  text === undefined || /^-+$/u.test(text) ? undefined : text;
+/** Drops a field that is empty or was masked. */
+const withoutPlaceholder = (text: string | undefined): string | undefined =>
+  text === undefined || /^(?:-+|<address>|\*{3})$/u.test(text) ? undefined : text;
 
 /** The status after a quoted request, or after HAProxy's timers. */
 const STATUS = /(?<= HTTP\/[\d.]{1,3}"| (?:-?\d{1,9}\/){4}\+?\d{1,9}) ([1-5]\d\d)(?= )/u;
@@ -55,7 +56,7 @@ const fromText = (text: string): LoggedRequest | undefined => {
     status: Number(status),
     target: `${method} ${path}`,
     durationMs: durationMs === undefined ? undefined : Number(durationMs),
-    details: [server, state, client, agent, rest.replace(REQUEST_TIME, '').trim()].map(withoutDash),
+    details: [server, state, client, agent, rest.replace(REQUEST_TIME, '').trim()].map(withoutPlaceholder),
   };
 };
 

@@ -115,29 +115,6 @@ export const LOGS_KEYS = [
     run: (state, logs) => withLogs(state, { onlyMatches: !logs.onlyMatches }),
   }),
   logsKey({
-    chords: [],
-    command: 'logs-previous-boot',
-    title: 'previous boot',
-    help: 'Show the end of the previous boot, or follow the latest lines again.',
-    footer: true,
-    when: isUnitLog,
-    enabled: needsUnitLog,
-    titleNow: ({ logs }) => logs?.mode === 'previous' && 'latest lines',
-    run: (state, { subject, mode }) =>
-      startReading(state, subject, mode === 'previous' ? 'latest' : 'previous'),
-  }),
-  logsKey({
-    chords: [],
-    command: 'logs-current-run',
-    title: 'this run',
-    help: "Show only the current run of each unit, with systemd's messages about it, or the whole log again.",
-    footer: true,
-    when: isUnitLog,
-    enabled: needsKnownRuns,
-    titleNow: ({ logs }) => logs?.mode === 'run' && 'whole log',
-    run: (state, { subject, mode }) => startReading(state, subject, mode === 'run' ? 'latest' : 'run'),
-  }),
-  logsKey({
     chords: ['w'],
     command: 'logs-raw',
     title: 'raw',
@@ -159,6 +136,29 @@ export const LOGS_KEYS = [
       const notice = `Copied ${plural(lines.length, 'line')}: ${lines[0]}`;
       return { state, effects: [{ kind: 'copy', text: lines.join('\n') }], notice };
     },
+  }),
+  logsKey({
+    chords: [],
+    command: 'logs-previous-boot',
+    title: 'previous boot',
+    help: 'Show the end of the previous boot, or follow the latest lines again.',
+    footer: true,
+    when: isUnitLog,
+    enabled: needsUnitLog,
+    titleNow: ({ logs }) => logs?.mode === 'previous' && 'latest lines',
+    run: (state, { subject, mode }) =>
+      startReading(state, subject, mode === 'previous' ? 'latest' : 'previous'),
+  }),
+  logsKey({
+    chords: [],
+    command: 'logs-current-run',
+    title: 'this run',
+    help: "Show only the current run of each unit, with systemd's messages about it, or the whole log again.",
+    footer: true,
+    when: isUnitLog,
+    enabled: needsKnownRuns,
+    titleNow: ({ logs }) => logs?.mode === 'run' && 'whole log',
+    run: (state, { subject, mode }) => startReading(state, subject, mode === 'run' ? 'latest' : 'run'),
   }),
   logsKey({
     chords: [],
