@@ -25,10 +25,7 @@ import type { Prober } from '../observe/checks/prober.ts';
 import type { FoundUnit } from './found-unit.ts';
 
 type Probe = Prober['probe'];
-/** Versions before 0.1.0 stored `response` as `answer`. Such a file is discarded. */
-const resultSchema = z.custom<ProbeResult>(
-  (value) => isJsonObject(value) && isJsonObject(value.phases) && !('answer' in value),
-);
+const resultSchema = z.custom<ProbeResult>((value) => isJsonObject(value) && isJsonObject(value.phases));
 /** `firstMs`: when the request was first rejected. `untilMs`: when it may be sent again. */
 const fileSchema = z.map(z.string(), z.object({ result: resultSchema, firstMs: z.int(), untilMs: z.int() }));
 const MAX_FILE_KIB = 16 * 1024;

@@ -141,8 +141,8 @@ export const planSchema = z.object({
   unit: z.string(),
   /** The units of the instance, the step or the node. A bring-up has only `starts`, or the boot target in rescue mode. */
   units: unitNames,
-  /** Everything that the action changes, and why that is safe or not. Older recordings lack this list. */
-  changes: z.array(assessedChangeSchema).default([]),
+  /** Everything that the action changes, and why that is safe or not. */
+  changes: z.array(assessedChangeSchema),
   /** The commands that run on the node in order, each as an unquoted argv: ['sudo', '-n', 'systemctl', …]. */
   commands: z.array(z.array(z.string())),
   /** The same commands as the operator could type them: `ssh node02 -- sudo -n systemctl restart …`. */
@@ -167,7 +167,7 @@ export const planSchema = z.object({
   effects: z.array(z.string()).optional(),
   /** Expected time until all of these units are back, ms. */
   expectedMs: number,
-  /** Expected time until the result, which includes the verification, ms; 0 if unknown. Older recordings lack this. */
+  /** Expected time until the result, which includes the verification, ms; 0 if unknown. The audit log omits it. */
   estimatedMs: optionalNumber,
   /** The results of the configuration tests; absent if none applies. */
   configTests: z.array(configTestResultSchema).optional(),

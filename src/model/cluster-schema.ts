@@ -204,7 +204,7 @@ export const eventSchema = z.object({
   from: verdictSchema.optional(),
   to: verdictSchema,
   reason: z.string(),
-  /** For the cluster: when the incident began to which this change belongs. Older recordings lack it. */
+  /** For the cluster: when the incident began to which this change belongs; absent outside an incident. */
   incidentBeganMs: number.optional(),
 });
 /** One line of the events view. */

@@ -12,7 +12,7 @@ const fileSystemSchema = z.object({
   sizeKib: number,
   /** The space that is available to unprivileged processes. */
   freeKib: number,
-  /** The rest of the size is reserved for root. Older recordings lack this field. */
+  /** The rest of the size is reserved for root. The demo's recording lacks this field. */
   usedKib: optionalNumber,
   /** Absent where the file system has no fixed number of inodes. */
   freeInodes: optionalNumber,

@@ -6,7 +6,7 @@ const text = z.string();
 
 const nodeSchema = z.object({
   name: text,
-  /** A hash of the node's name and route: see config/identity.ts. Absent in older recordings. */
+  /** A hash of the node's name and route, which config/identity.ts adds. */
   id: text.optional(),
   /** Host name or IP address that probes connect to. */
   address: text,
@@ -31,7 +31,7 @@ export const inventorySchema = z.object({
   cluster: text,
   /** The name comes from a configuration file. Two such clusters with different names are different clusters. */
   isNamed: z.boolean().optional(),
-  /** The id that distinguishes this cluster from others: see config/identity.ts. Absent in older recordings. */
+  /** The id that distinguishes this cluster from others, which config/identity.ts adds. */
   id: text.optional(),
   nodes: z.array(nodeSchema),
   /** The configured nodes that `--nodes` leaves out; absent if there are none. Unknown `services` are empty. */

@@ -15,7 +15,7 @@ const requestFailureSchema = z.object({
   /** When the first and the last of them were logged, by our clock, ms. */
   sinceMs: z.number(),
   lastMs: z.number(),
-  /** How many of the successes since then would have failed at the earlier share. Older recordings lack this. */
+  /** How many of the successes since then would have failed at the earlier share. The demo's recording lacks this. */
   spared: z.number().optional(),
   /**
    * - `suspected`: too few requests have failed so far, or too briefly.
@@ -53,11 +53,11 @@ const unitTrafficSchema = z.object({
   atMs: z.number(),
   /** The average of the last 30 s. */
   perSecond: z.number(),
-  /** For how long no request has been logged, ms. Older recordings lack this. */
+  /** For how long no request has been logged, ms. The demo's recording lacks this. */
   quietMs: z.number().optional(),
   /** The share of the latest requests that have failed, from 0 to 1. */
   failedShare: z.number(),
-  /** The same share without the requests that were only slow. Older recordings lack this and the next two fields. */
+  /** The same share without the requests that were only slow. The demo's recording lacks this and `paths`. */
   errorShare: z.number().optional(),
   /** The 95th percentile of the latest durations, if the log has them. */
   p95Ms: z.number().optional(),

@@ -6,7 +6,6 @@ import type { NodeName } from '../../model/inventory.ts';
 import { isJsonObject, parseJson } from '../../model/json.ts';
 import { splitInstanceId } from '../../model/resource-ref.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
-import { withCurrentNames } from './old-names.ts';
 import type { AuditEnd, AuditEntry, Operator, Writer } from './records.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -102,7 +101,7 @@ const parseRecord = (line: string): ParsedRecord | undefined => {
   if (!isJsonObject(fields)) return undefined;
   const id = asText(fields.id);
   const atMs = typeof fields.ts === 'string' ? Date.parse(fields.ts) : Number.NaN;
-  return id === '' || Number.isNaN(atMs) ? undefined : { id, atMs, fields: withCurrentNames(fields) };
+  return id === '' || Number.isNaN(atMs) ? undefined : { id, atMs, fields };
 };
 
 /**

@@ -62,9 +62,6 @@ export const startAlerts = (
       PLASMATOP_SUMMARY: alert.sentence,
       PLASMATOP_USER_IMPACT: alert.users,
       PLASMATOP_CAUSE: alert.cause,
-      // Scripts for versions before 0.1.0 read these names, and would otherwise send empty alerts.
-      PLASMATOP_SENTENCE: alert.sentence,
-      PLASMATOP_USERS: alert.users,
     };
     // The command runs in the folder of the configuration. In the current one, a relative path could name any file.
     void runCommand(file, args, variables, dirname(configFile)).then((failure) => {

@@ -37,34 +37,10 @@ export const checkedText = (isValid: (text: string) => boolean, message: string,
 
 const SECRET = /pass(?:wor[dt]|phrase|wd)?$|secret|token|credential|api_?key/iu;
 
-/** The present names of keys that versions before 0.1.0 had. */
-const RENAMED_KEYS = new Map(
-  Object.entries({
-    anyAuthority: 'allowUnknownCa',
-    balances: 'isLoadBalancer',
-    byPeer: 'causedByPeer',
-    cutOff: 'impactWithoutNeeds',
-    does: 'tasks',
-    lacks: 'excludes',
-    means: 'message',
-    observes: 'isMonitor',
-    otherwise: 'message',
-    outside: 'external',
-    refuses: 'rejectsClients',
-    sudoAsks: 'sudoNeedsPassword',
-    unanswered: 'blindSpots',
-    unseen: 'limitations',
-    why: 'reason',
-  }),
-);
-
-const remedyFor = (key: string, knownKeys: readonly string[]): string => {
-  const newName = RENAMED_KEYS.get(key);
-  if (newName !== undefined && knownKeys.includes(newName)) return `rename it to "${newName}"`;
-  return SECRET.test(key)
+const remedyFor = (key: string, knownKeys: readonly string[]): string =>
+  SECRET.test(key)
     ? 'remove it: no secret belongs in this file; ssh asks its agent or you, and TLS keys are files of their own'
     : suggestName(key, knownKeys);
-};
 
 /** An object that allows only these keys. For an unknown key, the remedy names the nearest known one. */
 export const strict = <S extends z.ZodRawShape>(shape: S) =>

@@ -345,7 +345,7 @@ const problemStepRows = ({ cluster, filter, cursorId, unfolded, mode }: TreeInpu
   );
 };
 
-/** Whether a level has no name that a person has given it. Older recordings have generated titles for such levels. */
+/** Whether a level has no name that a person has given it. The demo's recording has generated titles for them. */
 export const isUnnamedLevel = (
   { isDiscovered }: Topology,
   { number, title }: Pick<LevelState, 'number' | 'title'>,

@@ -129,13 +129,6 @@ it('a later discovery requests only the cached health page, and searches again i
   expect(await requestsOf()).toBe(14);
 });
 
-it('discovery ignores a cache file that uses the old key "answer" instead of "response"', async () => {
-  const { requestsOf, file } = await startSite((path) => (path === '/healthz' ? 200 : 404));
-  await requestsOf();
-  writeFileSync(file, readFileSync(file, 'utf8').replaceAll('"response":', '"answer":'));
-  expect(await requestsOf()).toBe(14);
-});
-
 it.each([500, 503, 429])(
   'searches again for a health page after a service returned %d for every path',
   async (errorStatus) => {

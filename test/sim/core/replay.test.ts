@@ -79,7 +79,7 @@ test('varying timer delays on a busy host do not increase the size of a recordin
   expect(recordingSize((poll) => 1 + (poll % 7))).toBe(recordingSize(() => undefined));
 });
 
-test('an old recording without the newer kinds of facts can still be read', () => {
+test('a recording without the results of some collectors, like that of the demo, can be read', () => {
   const world = worldWithNodes();
   const { files } = recordBatches(world, [{ nowMs: world.nowMs + 2000, observations: [] }]);
   const [header = '', start = '', ...rest] = linesOf(files[0] ?? '');

@@ -45,7 +45,7 @@ const checkFactsSchema = z.object({
   history: z.array(sampleSchema),
 });
 
-/** An older recording lacks the responses of newer collectors. */
+/** The demo's recording lacks the results of some collectors. */
 const collectorResults = Object.fromEntries(
   RESULT_NAMES.map((name) => [
     name,
