@@ -141,7 +141,7 @@ type DetectorFlags = {
   readonly notifyAfterMs?: number;
 };
 
-/** The public description of a kind of finding, from which docs/findings.md is generated. */
+/** The public description of a kind of finding, from which docs/diagnoses.md is generated. */
 export type DetectorDescription = {
   /** Appears in `status --json` and in the labels of metrics. */
   readonly kind: FindingKind;

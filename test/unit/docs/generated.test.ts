@@ -4,7 +4,7 @@
 
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { findingsDocument } from '../../../scripts/generate-findings-doc.ts';
+import { diagnosesDocument } from '../../../scripts/generate-diagnoses-doc.ts';
 import {
   knownSoftwareDocument,
   RULES,
@@ -14,7 +14,7 @@ import { settingsDocument } from '../../../scripts/generate-settings-doc.ts';
 import { shippedSoftware } from '../../../src/config/topology/known-software.ts';
 
 it.each([
-  ['findings.md', findingsDocument],
+  ['diagnoses.md', diagnosesDocument],
   ['settings.md', settingsDocument],
   ['known-software.md', knownSoftwareDocument],
 ])('has an up-to-date docs/%s', (page, document) => {

@@ -1,4 +1,4 @@
-/** Writes docs/findings.md from the table of detectors. */
+/** Writes docs/diagnoses.md from the table of detectors. */
 
 import { writeFileSync } from 'node:fs';
 import { DETECTORS } from '../src/diagnose/detectors/list.ts';
@@ -24,12 +24,12 @@ const table = (wanted: string): string =>
     ),
   ].join('\n');
 
-export const findingsDocument = (): string =>
+export const diagnosesDocument = (): string =>
   `${[
-    '# Kinds of finding',
+    '# Diagnoses',
     '<!-- Written by npm run generate. -->',
     'This page lists every problem that plasmatop detects, under its usual role. The kind appears in `status --json` and in metrics. [Causes and slowness](causes.md) explains how findings are linked.',
     ...Object.entries(SECTIONS).flatMap(([role, [heading, text]]) => [`## ${heading}`, text, table(role)]),
   ].join('\n\n')}\n`;
 
-if (import.meta.main) writeFileSync(new URL('../docs/findings.md', import.meta.url), findingsDocument());
+if (import.meta.main) writeFileSync(new URL('../docs/diagnoses.md', import.meta.url), diagnosesDocument());
