@@ -6,7 +6,6 @@ import { isOperatorActionEvent } from '../history/incident/action-events.ts';
 import { isChange } from '../history/incident/change-events.ts';
 import { isFromJournal } from '../logs/log-types.ts';
 import { pendingJobText, targetName } from '../model/actions/action-name.ts';
-import { subjectName } from '../model/finding.ts';
 import { instanceAt, subjectStep } from '../model/lookup.ts';
 import { parseResourceRef } from '../model/resource-ref.ts';
 import { formatClock } from '../model/text/durations.ts';
@@ -27,7 +26,6 @@ import {
   selectedUnit,
 } from './rows.ts';
 import { type AppState, displayedData, topFrame } from './state.ts';
-import { stopOf, whatIfOf } from './what-if.ts';
 
 const joinNonEmpty = (...parts: readonly (string | undefined)[]): string =>
   parts.filter((part) => part !== undefined && part !== '').join(' ');
@@ -78,10 +76,6 @@ export const rowText = (state: AppState): string | undefined => {
     case 'steps': {
       const step = selectedStep(state);
       return step && joinNonEmpty(step.message, ' # ', step.why);
-    }
-    case 'what-if': {
-      const stop = stopOf(state, selectedSubject(state));
-      return stop && `if ${subjectName(stop)} stops: ${whatIfOf(state, stop).sentence}`;
     }
     default:
       return subjectText(state, selectedSubject(state));

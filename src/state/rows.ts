@@ -332,7 +332,7 @@ export const nodeToWatch = (state: AppState): NodeName | undefined => {
 /** Returns the subject that commands act on: that of the selected row, cell, event or action, or of the open page. */
 export const selectedSubject = (state: AppState): ResourceId | undefined => {
   const frame = topFrame(state.ui);
-  const id = ['detail', 'what-if', 'action'].includes(frame.view) ? frame.subject : selectedRow(state);
+  const id = ['detail', 'action'].includes(frame.view) ? frame.subject : selectedRow(state);
   if (id === undefined) return undefined;
   switch (frame.view) {
     case 'nodes': {

@@ -31,7 +31,6 @@ const PAGES = [
   'detail',
   'action',
   'impact',
-  'what-if',
   'remote-page',
   'blind-spots',
   'logs',
@@ -90,7 +89,7 @@ export type ViewState = {
   readonly scroll: number;
   /** Nodes view: the service under the cursor; undefined: the node itself. */
   readonly column: ServiceName | undefined;
-  /** Detail and what-if pages: their subject. */
+  /** A detail page: its subject. */
   readonly subject: ResourceId | undefined;
 };
 

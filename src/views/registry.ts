@@ -15,7 +15,6 @@ import { RemotePageView } from './remote-page-view.tsx';
 import { StepsView } from './steps/steps-view.tsx';
 import { HomeView } from './tree/home-view.tsx';
 import { UnitsView } from './units/units-view.tsx';
-import { WhatIfView } from './what-if/what-if-view.tsx';
 
 type Entry = {
   /** The name that screen readers and error messages use. */
@@ -32,7 +31,6 @@ export const VIEWS: Readonly<Record<ViewId, Entry>> = {
   impact: { name: 'Impact', View: ImpactView },
   units: { name: 'Units', View: UnitsView },
   detail: { name: 'Page', View: DetailView },
-  'what-if': { name: 'What if', View: WhatIfView },
   'remote-page': { name: 'Files', View: RemotePageView },
   'blind-spots': { name: 'Blind spots', View: BlindSpotsView },
   steps: { name: 'Next steps', View: StepsView },

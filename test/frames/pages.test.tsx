@@ -1,5 +1,5 @@
 /**
- * Tests how the help and the detail, next-steps and what-if pages are drawn. Each scene opens the sample cluster in a
+ * Tests how the help and the detail and next-steps pages are drawn. Each scene opens the sample cluster in a
  * `situation`, presses `keys`, and expects the texts in `shows`.
  */
 
@@ -110,39 +110,5 @@ testSampleScenes([
     situation: 'healthy',
     keys: [...paletteKeys('next steps')],
     shows: ['Nothing is broken: there is nothing to do.'],
-  },
-  {
-    name: 'what-if',
-    situation: 'healthy',
-    keys: [...DOWN_TO_NODE02, ...paletteKeys('what if')],
-    hasSnapshot: true,
-    shows: ['Safe: quorum stays 2 of 3, no user impact.', '6 units stop on node02', 'unaffected plasmavmc'],
-  },
-  {
-    name: 'what-if-service',
-    situation: 'healthy',
-    keys: [...paletteKeys('what if')],
-    shows: ['What if chainfire stopped everywhere?', '6 units per node stop on all 3 nodes'],
-  },
-  {
-    name: 'what-if-node',
-    situation: 'healthy',
-    keys: ['2', 'j', ...paletteKeys('what if')],
-    shows: ['What if node02 stopped? harm', '13 units stop on node02'],
-  },
-  {
-    name: 'what-if-harm',
-    situation: 'node-lost',
-    keys: ['g', 'l', 'j', ...paletteKeys('what if')],
-    size: [120, 40],
-    hasSnapshot: true,
-    shows: ["Breaks Chainfire's quorum: 1 of 3.", '2 needed: LOST', 'Users'],
-  },
-  {
-    name: 'what-if-harm-ascii',
-    situation: 'node-lost',
-    keys: ['g', 'l', 'j', ...paletteKeys('what if')],
-    theme: ASCII,
-    shows: ['6 units stop on node01, in this order'],
   },
 ]);

@@ -20,7 +20,7 @@ export const KEY_BYTES: Readonly<Record<string, string>> = {
   pgdn: '\u001b[6~',
 };
 
-/** The keys that run a command of the palette: `press(...palette('what if'))`. Each must be a read of its own. */
+/** The keys that run a command of the palette: `press(...palette('next steps'))`. Each must be a read of its own. */
 export const paletteKeys = (query: string): readonly string[] => [':', query, '\r'];
 
 /** The same for a store without a terminal. */

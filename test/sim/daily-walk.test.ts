@@ -42,8 +42,7 @@ it('the documented keys sort by memory, find a timer and open a log, without cha
 it('the documented keys run a rolling restart, find it in the events and journals, and start a maintenance window', async () => {
   const { screen, press, audit, run, onNode } = await open();
   await screen.press('/', 'flashdns', 'enter', 'g');
-  await press(':what if', /What if flashdns/u);
-  await press('esc', /❯.*flashdns/u);
+  await screen.until(/❯.*flashdns/u);
   await press('r', patternWith('su')`${restartTitle('flashdns', '3 nodes')}.*${READY_FOR_YES}`);
   await press('Ctrl-Y', /3 of 3 done in/u);
   const phases = audit().map(({ phase }) => phase);

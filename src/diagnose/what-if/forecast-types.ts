@@ -1,31 +1,21 @@
 /**
- * Types for the forecast of a stop, which the what-if view and the confirmation of an action display: the units that
- * systemd stops, the votes that remain, the instances (one service on one node) that fail elsewhere, and the
- * capabilities (things that users can do) that are lost.
+ * Types for the forecast of a stop, which the page of an instance and the confirmation of an action display: the units
+ * that systemd stops, the votes that remain, and the capabilities (things that users can do) that are lost.
  */
 
 import type { CapabilityState, ClusterHealth, QuorumState } from '../../model/cluster.ts';
 import type { Subject } from '../../model/finding.ts';
-import type { InstanceId, NodeName } from '../../model/inventory.ts';
+import type { NodeName } from '../../model/inventory.ts';
 import type { ServiceName, UnitName } from '../../model/topology.ts';
 
 /** The target of a stop: one instance, a service on all its nodes, or everything on a node. */
 export type Stop = Exclude<Subject, { readonly kind: 'step' }>;
-
-/**
- * A unit's state before the stop.
- * - `runs`: the unit is up, or between two attempts.
- * - `coming`: the unit is starting, or its job is queued.
- * - `unseen`: there is no snapshot of its node's systemd.
- */
-export type StateBeforeStop = 'runs' | 'coming' | 'unseen';
 
 export type StoppedUnit = {
   readonly unit: UnitName;
   /** The unit without `.service`. */
   readonly name: string;
   readonly kind: 'service' | 'step';
-  readonly from: StateBeforeStop;
 };
 
 /** The units that systemd stops on one node: the target, and all units that require it. */
@@ -33,36 +23,19 @@ export type Cascade = {
   readonly node: NodeName;
   /** In the order in which systemd stops them, the reverse of their start. */
   readonly stops: readonly StoppedUnit[];
-  /** Units that stay up: they name a stopped unit only in Wants= or After=. */
-  readonly stays: readonly UnitName[];
   /** The stopped units that stay down when only the target is started again. */
   readonly leftDown: readonly UnitName[];
-  /** Units that would stop too, but are already down. */
-  readonly idle: readonly UnitName[];
 };
 
-/** A quorum's votes (`before`, `during`) and status (`was`, `becomes`) now and during the stop. */
+/** A quorum's votes during the stop, and its status now (`was`) and then (`becomes`). */
 export type QuorumChange = {
   readonly service: ServiceName;
   readonly expected: number;
-  readonly needed: number;
-  readonly before: number;
   readonly during: number;
   readonly was: QuorumState['status'];
   readonly becomes: QuorumState['status'];
-  /** The current leader, when it stops: the others then elect a new one. */
-  readonly leader?: NodeName;
   /** Members that may vote, but whose state is not known. */
   readonly unseen: readonly NodeName[];
-};
-
-/** An instance that keeps running but no longer does its work. */
-export type Loss = {
-  readonly instance: InstanceId;
-  readonly service: ServiceName;
-  readonly node: NodeName;
-  /** The service whose failure causes this. */
-  readonly lostDependency: ServiceName;
 };
 
 export type CapabilityChange = Pick<CapabilityState, 'id' | 'title' | 'because' | 'isGuess' | 'isDerived'> & {
@@ -82,7 +55,6 @@ export type StopSeverity = 'nothing' | 'unseen' | 'safe' | 'risk' | 'harm';
 /** The changes in the cluster while some units are stopped. */
 export type Consequences = {
   readonly quorums: readonly QuorumChange[];
-  readonly losses: readonly Loss[];
   readonly capabilities: readonly CapabilityChange[];
   /** Like `capabilities`, for sentences that belong to no capability: `title` is the sentence. */
   readonly effects: readonly CapabilityChange[];

@@ -4,7 +4,6 @@
  * free sentence from the topology file about what they lose. Pure.
  */
 
-import { unitLabel } from '../../model/actions/action-name.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import { isNodeUnreachable, membersOf } from '../../model/lookup.ts';
 import { plural, sentenceList } from '../../model/text/phrases.ts';
@@ -16,7 +15,6 @@ import { isWorseCapabilityStatus } from '../impact/capabilities.ts';
 import { asSentence, capabilitySentence, effectSentences, forUsers } from '../impact/user-impact.ts';
 import type {
   CapabilityChange,
-  Cascade,
   QuorumChange,
   Stop,
   StopSeverity,
@@ -63,7 +61,7 @@ export const unknownImpactText = (
 };
 
 /** The text for a forecast without losses: "No user impact.", or that the impact is not known. */
-export const noImpactText = (topology: Topology, forecast: Evidence): string =>
+const noImpactText = (topology: Topology, forecast: Evidence): string =>
   asSentence(`${unknownImpactText(topology, forecast) ?? 'no user impact'}.`);
 
 const brokenQuorums = ({ quorums }: StopEffects): readonly QuorumChange[] =>
@@ -182,7 +180,7 @@ const harmText = (topology: Topology, forecast: StopEffects): string => {
 };
 
 /** "node03 votes": the members whose vote is not known. */
-export const votersText = ({ unseen }: QuorumChange): string =>
+const votersText = ({ unseen }: QuorumChange): string =>
   unseen.length === 0
     ? 'members outside this inventory vote'
     : `${sentenceList(unseen)} ${unseen.length === 1 ? 'votes' : 'vote'}`;
@@ -223,13 +221,4 @@ export const sentenceOf = ({ topology }: Cluster, forecast: StopEffects, severit
       return `${safe}: ${remainingText(topology, forecast)}, ${unknownImpactText(topology, forecast) ?? 'no user impact'}.`;
     }
   }
-};
-
-/** Says which units stay down if only the stopped service is started again; empty if there are none. */
-export const leftDownText = (stop: Stop, { leftDown }: Cascade): string => {
-  if (stop.kind === 'node') return 'The next boot starts everything again.';
-  if (leftDown.length === 0) return '';
-  const unitsText =
-    leftDown.length === 1 ? unitLabel(leftDown[0] ?? '') : `the other ${leftDown.length} units`;
-  return `Starting ${stop.service} does not restart ${unitsText}. Use :bring up for that.`;
 };

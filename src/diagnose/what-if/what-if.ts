@@ -6,7 +6,7 @@
  */
 
 import { unitLabel } from '../../model/actions/action-name.ts';
-import type { CapabilityState, Cluster, ClusterHealth, QuorumState } from '../../model/cluster.ts';
+import type { CapabilityState, Cluster, ClusterHealth, InstanceState, QuorumState } from '../../model/cluster.ts';
 import { type ClusterNode, type InstanceId, instanceId, type NodeName } from '../../model/inventory.ts';
 import { assessmentOf, instancesOf, isNodeUnreachable, unitOn } from '../../model/lookup.ts';
 import type { UnitFacts } from '../../model/observation.ts';
@@ -15,7 +15,6 @@ import {
   dependentsOf,
   isHardDependency,
   needsOf,
-  ownerOfUnit,
   predecessorsOf,
   requiredBy,
   serviceByName,
@@ -37,7 +36,7 @@ import {
   topologyOn,
 } from '../../model/topology/shared-unit-names.ts';
 import type { Service, ServiceName, Topology, UnitName } from '../../model/topology.ts';
-import { hasFailed, hasJob, isActivating, isInactive, isMissing, isUp } from '../../model/unit-state.ts';
+import { hasFailed, hasJob, isInactive, isMissing, isUp } from '../../model/unit-state.ts';
 import { assessHealth } from '../assess.ts';
 import { servesNobody } from '../health/rollup.ts';
 import { verdictIgnoringSplit } from '../health/split.ts';
@@ -48,9 +47,7 @@ import type {
   CapabilityChange,
   Cascade,
   Consequences,
-  Loss,
   QuorumChange,
-  StateBeforeStop,
   Stop,
   StoppedUnit,
   WhatIf,
@@ -172,33 +169,26 @@ const quorumChanges = (
     if (quorumBefore === undefined || quorumDuring === undefined) return [];
     const stopsMember = quorumBefore.members.some((node) => instances.has(instanceId(name, node)));
     if (!stopsMember && quorumBefore.status === quorumDuring.status) return [];
-    const stopsLeader =
-      quorumBefore.leader !== undefined && instances.has(instanceId(name, quorumBefore.leader));
     return {
       service: name,
       expected: quorumDuring.expected,
-      needed: quorumDuring.needed,
-      before: quorumBefore.votes,
       during: quorumDuring.votes,
       was: quorumBefore.status,
       becomes: quorumDuring.status,
-      leader: stopsLeader ? quorumBefore.leader : undefined,
       unseen: unseenMembers(during, quorumDuring),
     };
   });
 
 /** The instances that work before the stop and are not stopped themselves, but no longer work during it. */
-const lossesOf = (before: Cluster, during: ClusterHealth, { instances }: Stopped): readonly Loss[] =>
-  [...during.instances.values()].flatMap((instance): Loss[] => {
+const lossesOf = (before: Cluster, during: ClusterHealth, { instances }: Stopped): readonly InstanceState[] =>
+  [...during.instances.values()].filter((instance) => {
     const previousState = before.instances.get(instance.id);
     const previousVerdict = previousState && verdictIgnoringSplit(previousState);
     const verdict = verdictIgnoringSplit(instance);
-    const { id, service, node, blockedBy } = instance;
     const workedBefore = previousVerdict === 'ok' || previousVerdict === 'degraded';
     // A candidate is only degraded, but can do no work without a leader.
     const stillWorks = verdict === 'ok' || (verdict === 'degraded' && instance.raft !== 'candidate');
-    if (instances.has(id) || verdict === previousVerdict || !workedBefore || stillWorks) return [];
-    return [{ instance: id, service, node, lostDependency: blockedBy?.service ?? service }];
+    return !instances.has(instance.id) && verdict !== previousVerdict && workedBefore && !stillWorks;
   });
 
 /** The capabilities whose state changes. Both lists have the same entries in the same order. */
@@ -221,14 +211,13 @@ export const forecastStop = (cluster: Cluster, stoppedUnits: StoppedUnitsByNode)
   const losses = lossesOf(cluster, during, stopped);
   const stoppedServices = [...stopped.instances].flatMap((id) => cluster.instances.get(id)?.service ?? []);
   // The stop of an instance that does no work now takes nothing from users.
-  const workingServices = [...stopped.instances, ...losses.map(({ instance }) => instance)].flatMap((id) => {
+  const workingServices = [...stopped.instances, ...losses.map(({ id }) => id)].flatMap((id) => {
     const { service = '', verdict } = cluster.instances.get(id) ?? {};
     return verdict === 'down' || verdict === 'blocked' || lostBefore.has(service) ? [] : [service];
   });
   return {
     isHarmless: hasNoUserImpact(during, workingServices),
     quorums: quorumChanges(cluster, during, stopped),
-    losses,
     capabilities: capabilityChanges(cluster.capabilities, during.capabilities),
     effects: capabilityChanges(evaluateEffects(cluster), evaluateEffects(during)),
     affectedServices: [...new Set([...stoppedServices, ...losses.map(({ service }) => service)])],
@@ -258,16 +247,15 @@ const startOrder = (topology: Topology, units: readonly UnitName[]): UnitName[] 
   return [...ordered];
 };
 
+/** `runs` includes a unit that is starting, or whose job is queued. `unseen`: the unit is not observed. */
+type StateBeforeStop = 'runs' | 'unseen';
+
 const stateFromFacts = (unit: UnitFacts): StateBeforeStop | undefined => {
-  if (isMissing(unit)) return undefined;
-  if (isInactive(unit) || hasFailed(unit)) return hasJob(unit) ? 'coming' : undefined;
-  return isActivating(unit) ? 'coming' : 'runs';
+  const isDown = (isInactive(unit) || hasFailed(unit)) && !hasJob(unit);
+  return isMissing(unit) || isDown ? undefined : 'runs';
 };
 
-/**
- * The unit's state before the stop: `runs`, `coming` (starting or queued) or `unseen` (not observed). Undefined when it
- * is already down or does not exist.
- */
+/** The unit's state before the stop; undefined when it is already down or does not exist. */
 const stateBeforeStop = (cluster: Cluster, node: NodeName, unit: UnitName): StateBeforeStop | undefined => {
   const observed = unitOn(cluster, node, unit);
   const [instance] = instancesWithUnits(cluster, node, [unit]);
@@ -303,8 +291,7 @@ const cascadeOn = (cluster: Cluster, node: ClusterNode, stop: Stop): Cascade | u
   const statesBefore = new Map(
     watched.map((unit) => [unit, stateBeforeStop(cluster, node.name, unit)] as const),
   );
-  const affectedUnits = watched.filter((unit) => closure.has(unit));
-  const stopping = affectedUnits.filter((unit) => statesBefore.get(unit) !== undefined);
+  const stopping = watched.filter((unit) => closure.has(unit) && statesBefore.get(unit) !== undefined);
   // Steps without a snapshot are not worth reporting on their own.
   const isReported = (unit: UnitName): boolean =>
     statesBefore.get(unit) !== 'unseen' || serviceByUnit(topology, unit) !== undefined;
@@ -315,20 +302,11 @@ const cascadeOn = (cluster: Cluster, node: ClusterNode, stop: Stop): Cascade | u
     unit,
     name: unitLabel(unit),
     kind: serviceByUnit(topology, unit) === undefined ? 'step' : 'service',
-    from: statesBefore.get(unit) ?? 'unseen',
   });
-  const wantsStoppedUnit = (unit: UnitName): boolean => {
-    const { wants = [], after = [] } = ownerOfUnit(topology, unit) ?? {};
-    return [...wants, ...after].some((other) => stopping.includes(other));
-  };
   return {
     node: node.name,
     stops: order.map(toStopped).toReversed(),
-    stays: watched.filter(
-      (unit) => !closure.has(unit) && statesBefore.get(unit) === 'runs' && wantsStoppedUnit(unit),
-    ),
     leftDown: stopping.filter((unit) => !targets.includes(unit)),
-    idle: affectedUnits.filter((unit) => statesBefore.get(unit) === undefined),
   };
 };
 

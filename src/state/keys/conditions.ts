@@ -9,7 +9,6 @@ import { hasProvedStep, recommendedActions } from '../../act/plan/fix-steps.ts';
 import { rolloutName } from '../../act/plan/rollout-text.ts';
 import { noKnownStepText } from '../../diagnose/clues/clues.ts';
 import { predictBringUp } from '../../diagnose/health/units-to-start.ts';
-import type { Stop } from '../../diagnose/what-if/forecast-types.ts';
 import type { Verb } from '../../model/action.ts';
 import { verbDenialReason } from '../../model/actions/permissions.ts';
 import { singleActionOf } from '../../model/actions/rollouts.ts';
@@ -18,7 +17,6 @@ import { isContainer } from '../../model/containers.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { READ_ONLY_UNITS } from '../../model/load-faults.ts';
 import {
-  hasUnseenPeers,
   instancesOf,
   isConnected,
   isSystemdSilent,
@@ -34,7 +32,6 @@ import { markedTargetsFor, requestFor } from '../rollouts.ts';
 import { selectedGroup, selectedStep, selectedSubject, selectedUnit } from '../rows.ts';
 import type { AppState, Dialog } from '../state.ts';
 import { siblingsRefusal } from '../unit-rows.ts';
-import { stopOf } from '../what-if.ts';
 
 /** Explains why the selected row has no target for the verb. */
 const noTargetReason = (state: AppState, verb: Verb): string => {
@@ -78,16 +75,6 @@ export const needsTarget = (state: AppState, verb: Verb): true | string => {
       subjectUnitName(state.cluster, request.target),
     ) ?? true
   );
-};
-
-/** Returns the stop for the what-if page, or why the selected row has none. A level has no unit to stop. */
-export const stopToForecast = (state: AppState): Stop | string => {
-  const stop = stopOf(state, selectedSubject(state));
-  if (stop === undefined) return 'choose a service or a node first';
-  const names = 'service' in stop ? [stop.service] : [...state.cluster.services.keys()];
-  return names.some((name) => hasUnseenPeers(state.cluster, name))
-    ? 'the other members of its quorum are not watched'
-    : stop;
 };
 
 /** Returns the request for the selected next step, or why there is none. A manual step has no request. */

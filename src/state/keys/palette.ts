@@ -58,13 +58,12 @@ const subjectLabel = (id: ResourceId | undefined): string | undefined => {
 const ROW_PHRASES: Partial<Record<Command, (title: string, row: string) => string>> = {
   logs: (title, row) => `${title} of ${row}`,
   shell: (title, row) => `${title} on ${row} (ssh)`,
-  'what-if': (title, row) => `${title} ${row} stops`,
 };
 
 const withRow = (command: Command, title: string, row: string | undefined): string =>
   row === undefined ? title : (ROW_PHRASES[command]?.(title, row) ?? `${title} ${row}`);
 
-const ON_SELECTED_ROW: readonly Command[] = ['open', 'mark', 'logs', 'fold', 'unfold', 'what-if'];
+const ON_SELECTED_ROW: readonly Command[] = ['open', 'mark', 'logs', 'fold', 'unfold'];
 
 /** Names what a command would act on: "chainfire on node02", "chainfire on 3 nodes". */
 const targetLabelOf = (state: AppState, command: Command): string | undefined => {
@@ -164,9 +163,9 @@ const placeEntries = (state: AppState): readonly PaletteEntry[] => {
 
 /** Commands offered for targets other than the selected row. */
 const COMMANDS_BY_TARGET_KIND: Readonly<Record<ActionTarget['kind'], readonly Command[]>> = {
-  instance: ['restart', 'reload', 'logs', 'start', 'stop', 'reset-failed', 'what-if'],
+  instance: ['restart', 'reload', 'logs', 'start', 'stop', 'reset-failed'],
   step: ['rerun', 'logs'],
-  node: ['logs', 'shell', 'reboot', 'bring-up', 'restart', 'start', 'stop', 'reset-failed', 'what-if'],
+  node: ['logs', 'shell', 'reboot', 'bring-up', 'restart', 'start', 'stop', 'reset-failed'],
 };
 
 /** Returns entries such as "restart iam on node02" for every target, whichever row is selected. */

@@ -66,7 +66,6 @@ const COMMANDS_TO_SCOPE: Readonly<Record<Exclude<Scope, `confirm${string}`>, rea
   impact: ['impact'],
   units: ['view-units'],
   detail: ['open'],
-  'what-if': ['what-if'],
   'remote-page': ['differences'],
   steps: ['next-steps'],
   logs: ['logs'],

@@ -17,7 +17,7 @@ import { restartTitle } from '../../helpers/screen-text.ts';
 const COMMANDS: readonly Command[] = [
   ...(['move-down', 'move-last', 'page-down', 'unfold', 'fold', 'unfold', 'next-problem'] as const),
   ...(['view-tree', 'view-nodes', 'view-events', 'view-first-boot', 'impact', 'next-steps'] as const),
-  ...(['view-units', 'open', 'back', 'what-if', 'help', 'tree-mode', 'pause'] as const),
+  ...(['view-units', 'open', 'back', 'help', 'tree-mode', 'pause'] as const),
 ];
 
 const bootAt = (toMs: number, options: Parameters<typeof watchBoot>[0]): AppState => {

@@ -155,14 +155,13 @@ describe('the forecast of a stop', () => {
     });
   });
 
-  test('the forecast of a stop lists each unit to be stopped once, omits idle units, and puts dependants before their dependencies', () => {
+  test('the forecast of a stop lists each unit to be stopped once, and puts dependants before their dependencies', () => {
     forAnyStop((moment, stop) => {
       const { topology } = moment.world;
-      for (const { stops, leftDown, stays, idle } of forecastStop(moment, stop).cascades) {
+      for (const { stops, leftDown } of forecastStop(moment, stop).cascades) {
         const units = stops.map(({ unit }) => unit);
         expect(new Set(units).size).toBe(units.length);
         for (const unit of leftDown) expect(units).toContain(unit);
-        for (const unit of [...stays, ...idle]) expect(units).not.toContain(unit);
         // Other topologies may have cycles, which have no order.
         if (topology.services !== builtinTopology().services) continue;
         expectDependantsFirst(units, moment.world);

@@ -198,26 +198,18 @@ describe('the cursor', () => {
 });
 
 describe('view navigation', () => {
-  it('the what-if forecast of an instance opens from the nodes view and can be copied, and going back selects the node', () => {
+  it('the page of an instance opens from the nodes view and can be copied, and going back selects the node', () => {
     const store = sampleStore('healthy');
-    runCommands(store, 'view-nodes', 'move-down', 'unfold', 'what-if');
+    runCommands(store, 'view-nodes', 'move-down', 'unfold', 'open');
     expect(topFrame(store.getState().ui)).toMatchObject({
-      view: 'what-if',
+      view: 'detail',
       subject: 'instance:chainfire@node02',
     });
     const copied: Effect[] = [];
     store.onEffect((effect) => copied.push(effect));
     runCommands(store, 'copy', 'back');
-    expect(copied).toEqual([
-      {
-        kind: 'copy',
-        text: 'if chainfire@node02 stops: Safe: quorum stays 2 of 3, no user impact.',
-      },
-    ]);
+    expect(copied).toEqual([{ kind: 'copy', text: expect.stringMatching(/chainfire.*node02/u) }]);
     expect(selectedRow(store.getState())).toBe('node:node02');
-    runCommands(store, 'view-tree', 'move-first', 'move-up', 'what-if');
-    expect(selectedRow(store.getState())).toBe('level:1');
-    expect(topFrame(store.getState().ui).view).toBe('tree');
   });
 
   it('returning to a view restores the row that was selected there', () => {

@@ -67,7 +67,7 @@ describe('the screen-reader mode', () => {
   });
 
   it('the screen-reader mode reads the rows of a view and the lines of a page, without drawing characters', () => {
-    for (const key of ['1', '2', '3', '4', '5', '?', 'enter', ':impact', ':next steps', ':what if']) {
+    for (const key of ['1', '2', '3', '4', '5', '?', 'enter', ':impact', ':next steps']) {
       const store = sampleStore('quorum-lost');
       if (key.startsWith(':')) runPaletteCommand(store, key.slice(1));
       else press(store, [key]);

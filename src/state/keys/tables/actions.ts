@@ -158,7 +158,7 @@ export const RARE_ACTION_KEYS = [
   {
     chords: [],
     command: 'shell',
-    scopes: [...VIEWS_WITH_TARGETS, 'steps', 'what-if'],
+    scopes: [...VIEWS_WITH_TARGETS, 'steps'],
     title: 'shell',
     help: 'Open a shell on this node; exit returns here. Asks first.',
     risk: true,

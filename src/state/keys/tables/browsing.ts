@@ -9,7 +9,7 @@ import { blindSpotListOf } from '../../derived.ts';
 import { withDialog } from '../../dialog.ts';
 import { canUnfold, foldSelectedRow, moveColumn, sortByNext } from '../../move.ts';
 import { selectNextProblem } from '../../next-problem.ts';
-import { pushView, replaceTop, withEffect, withTopView, withUi } from '../../outcome.ts';
+import { replaceTop, withEffect, withTopView, withUi } from '../../outcome.ts';
 import { openNextTab, paneTabsOf } from '../../pane/tabs.ts';
 import { hasQuietHeader } from '../../progress-banner.ts';
 import { remotePageSubject, showRemotePage } from '../../remote-page.ts';
@@ -19,7 +19,6 @@ import { nodeToWatch, selectedGroup, selectedRollout, selectedRow, selectedSubje
 import { displayedData, frameOf, isOneHost } from '../../state.ts';
 import { openSelectedRow, resetSort, showView, toggleBootRow } from '../../view-stack.ts';
 import { commandWithTarget, type KeyRow, LIST_VIEWS } from '../binding.ts';
-import { stopToForecast } from '../conditions.ts';
 
 const UNIT_FILE = {
   command: 'unit-file',
@@ -216,16 +215,6 @@ export const BROWSING_KEYS = [
     help: 'Select the previous service. Left of the first is the node itself.',
     titleNow: (state) => selectedGroup(state) && 'fold',
     run: (state) => moveColumn(state, -1),
-  },
-  {
-    chords: [],
-    command: 'what-if',
-    scopes: ['tree', 'nodes', 'detail'],
-    title: 'what if',
-    help: 'Show what a stop of the selected service or node would do to other services, quorums and users. Contacts no node.',
-    ...commandWithTarget(stopToForecast, (state) =>
-      pushView(state, frameOf('what-if', selectedSubject(state))),
-    ),
   },
   { ...UNIT_FILE, chords: ['U'], scopes: ['units', 'detail'], footer: true },
   { ...UNIT_FILE, chords: [], scopes: ['tree', 'nodes'] },

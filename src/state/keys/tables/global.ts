@@ -23,7 +23,7 @@ import { needsNoRunningAction, needsRecording } from '../conditions.ts';
 const EVERY_SCOPE = ['view', ...INPUT_SCOPES] as const;
 
 /** The views that show the cluster, now or in the past. */
-const CLUSTER_VIEWS = [...MAIN_VIEWS, 'steps', 'detail', 'action', 'impact', 'what-if'] as const;
+const CLUSTER_VIEWS = [...MAIN_VIEWS, 'steps', 'detail', 'action', 'impact'] as const;
 
 /** This key comes first in the footer while a login is refused, because no action can run on that node. */
 export const LOG_IN_KEY: KeyRow<'log-in'> = {

@@ -57,7 +57,7 @@ export const LOGS_KEYS = [
   {
     chords: ['L'],
     command: 'logs',
-    scopes: [...LIST_VIEWS, 'first-boot', 'steps', 'detail', 'action', 'what-if'],
+    scopes: [...LIST_VIEWS, 'first-boot', 'steps', 'detail', 'action'],
     title: 'logs',
     help: 'Follow the journal and the log files of the selected service, step or node. On the row of a service: of all its nodes together.',
     footer: true,

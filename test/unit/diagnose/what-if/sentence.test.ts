@@ -159,27 +159,30 @@ describe('the forecast of a stop', () => {
 });
 
 describe('the details of the forecast of a stop', () => {
-  test('the forecast of stopping a quorum leader names the leader and predicts no losses from the election', () => {
+  /** The instances on other nodes than the stopped one that are blocked during the stop, each with its blocker. */
+  const blockedInstances = ({ during, cascades }: WhatIf): readonly string[] =>
+    [...during.instances.values()].flatMap(({ id, node, blockedBy }) =>
+      blockedBy && node !== cascades[0]?.node ? `${id} ${blockedBy.service}` : [],
+    );
+
+  test('the forecast of stopping a quorum leader counts the remaining votes and predicts no losses from the election', () => {
     const forecast = forecastOf(healthyWorld(3), instanceStop('chainfire', 'node01'));
     expect(forecast.quorums).toEqual([
       {
         service: 'chainfire',
         expected: 3,
-        needed: 2,
-        before: 3,
         during: 2,
         was: 'held',
         becomes: 'held',
-        leader: 'node01',
         unseen: [],
       },
-      expect.objectContaining({ service: 'flaredb', leader: 'node01' }),
+      expect.objectContaining({ service: 'flaredb', during: 2 }),
     ]);
-    expect(forecast.losses).toEqual([]);
+    expect(blockedInstances(forecast)).toEqual([]);
     expect(new Set(forecast.capabilities.map(({ during }) => during))).toEqual(new Set(['at-risk']));
   });
 
-  test('the forecast of a stop lists the units that stop, in order, and the units that stay up, are already down or stay down', () => {
+  test('the forecast of a stop lists the units that stop, in order, without those that stay up or are already down', () => {
     const names = ['chainfire', 'flaredb', 'iam', 'plasmavmc', 'chainfire-cluster-join'];
     const world = withSnapshot(healthyWorld(3), 'node02', [
       ...names.map((name) => makeUnit(name)),
@@ -188,24 +191,20 @@ describe('the details of the forecast of a stop', () => {
       makeUnit('cluster-health-check', { load: 'not-found', active: 'inactive', sub: 'dead' }),
     ]);
     const [cascade] = forecastOf(world, instanceStop('chainfire', 'node02')).cascades;
-    expect(cascade?.stops.map(({ name, from }) => [name, from])).toEqual([
-      ['iam-initial-setup', 'coming'],
-      ['iam', 'runs'],
-      ['flaredb', 'runs'],
-      ['chainfire-cluster-join', 'runs'],
-      ['chainfire', 'runs'],
+    expect(cascade?.stops.map(({ name }) => name)).toEqual([
+      'iam-initial-setup',
+      'iam',
+      'flaredb',
+      'chainfire-cluster-join',
+      'chainfire',
     ]);
-    expect(cascade?.idle).toEqual(['flaredb-cluster-join.service']);
-    expect(cascade?.stays).toContain('plasmavmc.service');
-    expect(cascade?.stays).not.toContain('cluster-health-check.service');
     expect(cascade?.leftDown).toHaveLength(4);
   });
 
   test('if a stop breaks a quorum, the forecast lists the running instances that lose a dependency', () => {
     const world = worldWithFaults(3, refusedBy('chainfire@node03'));
     const forecast = forecastOf(world, instanceStop('chainfire', 'node02'));
-    expect(forecast.losses.map(({ instance, lostDependency }) => `${instance} ${lostDependency}`)).toEqual([
-      'chainfire@node01 chainfire',
+    expect(blockedInstances(forecast)).toEqual([
       'flaredb@node01 chainfire',
       'flaredb@node03 chainfire',
       'iam@node01 flaredb',

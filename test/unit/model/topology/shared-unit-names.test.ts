@@ -155,13 +155,14 @@ describe('two clusters whose members run as the same unit', () => {
   });
 
   it('the forecast of stopping a cluster stops no units of another cluster with the same unit name', () => {
-    const { lostServiceNames, losses, cascades } = whatIf(evaluateWorld(healthy()), {
+    const { lostServiceNames, during, cascades } = whatIf(evaluateWorld(healthy()), {
       kind: 'service',
       service: 'users',
     });
     expect(cascades.map(({ node }) => node)).toEqual(['node03', 'node04']);
     expect(lostServiceNames).toEqual(['users']);
-    expect(losses.filter(({ node }) => ['node01', 'node02'].includes(node))).toEqual([]);
+    const others = [...during.instances.values()].filter(({ node }) => ['node01', 'node02'].includes(node));
+    expect(new Set(others.map(({ verdict }) => verdict))).toEqual(new Set(['ok']));
   });
 
   it('an outage of the "orders" database explains a failing pooler on an "orders" node, but not on a "users" node', () => {

@@ -48,7 +48,6 @@ describe('the command palette', () => {
     const { store } = openPalette('healthy', SELECT_NODE02);
     expect(findEntry(store, 'restart chainfire on node02')?.chord).toBe('r');
     expect(findEntry(store, 'logs of chainfire on node02')?.chord).toBe('L');
-    expect(findEntry(store, 'what if chainfire on node02 stops')).toMatchObject({ chord: undefined });
     expect(findEntry(store, 'shell on node02 (ssh)')).toMatchObject({ chord: undefined });
     expect(entryTexts(store)).toContain('flashdns');
     expect(entryTexts(store)).toContain('flaredb-cluster-join on node03');

@@ -104,7 +104,7 @@ describe('the check of configured keys', () => {
   });
 
   it('key validation accepts a key that belongs to a different view, or whose default command was remapped or unbound', () => {
-    expect(validationErrors({ 'what-if': ['w'] })).toEqual([]);
+    expect(validationErrors({ differences: ['w'] })).toEqual([]);
     expect(validationErrors({ 'move-up': ['up'], 'next-problem': ['k'] })).toEqual([]);
     expect(validationErrors({ stop: [], 'next-problem': ['x'] })).toEqual([]);
   });

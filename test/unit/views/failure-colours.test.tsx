@@ -6,7 +6,6 @@ import { createTheme, type Tone } from '../../../src/hooks/screen/theme.ts';
 import type { AppState } from '../../../src/state/state.ts';
 import { ImpactSections } from '../../../src/views/detail/impact-sections.tsx';
 import { SubjectPage } from '../../../src/views/detail/subject-page.tsx';
-import { WhatIfView } from '../../../src/views/what-if/what-if-view.tsx';
 import { textOf } from '../../helpers/mount.tsx';
 import { sampleStore } from '../../helpers/sample-cluster.ts';
 
@@ -39,15 +38,6 @@ describe('the colours of failures', () => {
     ));
     const { text, failureTones } = renderWithTones(sections, state);
     expect(text).toMatch(/When Chainfire fails everywhere\n lost +Total cluster failure/u);
-    expect(failureTones).toEqual([]);
-  });
-
-  it('the what-if view of a healthy cluster uses no failure colours', () => {
-    const store = sampleStore('healthy');
-    store.dispatch({ kind: 'command', command: 'what-if' });
-    const { text, failureTones } = renderWithTones(<WhatIfView />, store.getState());
-    expect(text).toContain('What if chainfire stopped everywhere?  harm');
-    expect(text).toMatch(/New VMs +works → lost/u);
     expect(failureTones).toEqual([]);
   });
 });
