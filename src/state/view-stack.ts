@@ -9,6 +9,7 @@ import { selectedGroup, selectedRollout, selectedRow, selectedSubject } from './
 import {
   type AppState,
   type DisplayedData,
+  displayedData,
   frameOf,
   isPage,
   topFrame,
@@ -101,3 +102,9 @@ export const showEvents = (state: AppState): AppState => {
 export const hasUnfinishedBoot = ({ facts, cluster }: DisplayedData): boolean =>
   [...facts.units.values()].some((snapshot) => !isBootOver(snapshot)) ||
   [...cluster.nodes.values()].some(({ steps }) => steps.some(({ state }) => state !== 'held'));
+
+/** True if the first-boot view has steps or a boot to show. An open view keeps its tab when the boot ends. */
+export const hasBootToShow = (state: AppState): boolean =>
+  state.topology.firstBoot.steps.length > 0 ||
+  hasUnfinishedBoot(displayedData(state)) ||
+  state.ui.stack.some(({ view }) => view === 'first-boot');

@@ -108,7 +108,9 @@ testSampleScenes([
   {
     name: 'next-steps-none',
     situation: 'healthy',
-    keys: [...paletteKeys('next steps')],
+    keys: [],
+    // The view stays open when the cluster recovers.
+    prepare: (store) => store.dispatch({ kind: 'command', command: 'next-steps' }),
     shows: ['Nothing is broken: there is nothing to do.'],
   },
 ]);

@@ -37,7 +37,7 @@ export type KeyRow<Name extends string = string> = {
   readonly risk?: true;
   /** The key works only while the past is shown. */
   readonly past?: true;
-  /** The key exists only while this holds; otherwise the help and the palette leave it out. */
+  /** The tabs, the footer, the help and the palette list the command only while this holds. */
   readonly when?: (state: AppState) => boolean;
   /** When the footer lists the key, if it is enabled: always, only in the past, or when the function returns true. */
   readonly footer?: true | 'past' | ((state: AppState) => boolean);

@@ -45,7 +45,7 @@ const listNote = (state: AppState, { symbols: { branch } }: Theme): string => {
 const tabsOf = (state: AppState, { ascii }: Theme): readonly Tab[] => {
   const openView = state.ui.stack.findLast(({ view }) => view in MAIN_VIEW_SPECS)?.view;
   return bindingsOf(state)
-    .filter(({ kind }) => kind === 'tab')
+    .filter(({ kind, when }) => kind === 'tab' && when?.(state) !== false)
     .map((tab) => ({
       label: `${bindingLabel(state, tab, ascii) ?? tab.title}${tab.chords.length > 0 ? ` ${tab.title}` : ''}`,
       view: MAIN_VIEWS.find((view) => tab.command === `view-${view}`),

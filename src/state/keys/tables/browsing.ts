@@ -4,6 +4,7 @@
  */
 
 import { UNIT_SORTS } from '../../../model/unit-list.ts';
+import { localRunningRollouts } from '../../actions.ts';
 import { isUnfolded, matrixRows } from '../../boot.ts';
 import { blindSpotListOf } from '../../derived.ts';
 import { withDialog } from '../../dialog.ts';
@@ -143,6 +144,7 @@ export const BROWSING_KEYS = [
     title: 'cancel',
     help: 'End the selected or running action: a rollout after its current step, a waiting action at once. A typed shell command gets SIGTERM. Any other command that was already sent continues on the node, and is no longer watched. Asks first.',
     footer: true,
+    when: (state) => selectedRollout(state) !== undefined || localRunningRollouts(state).length > 0,
     ...commandWithTarget(cancelDialog, withDialog),
   },
   {
@@ -224,6 +226,7 @@ export const BROWSING_KEYS = [
     scopes: ['tree', 'nodes', 'units', 'detail'],
     title: 'diff',
     help: 'Compare the nodes of the selected service: unit file, configuration, program and kernel. Shows the lines that differ.',
+    when: (state) => !isOneHost(state),
     ...commandWithTarget(remotePageSubject, (state, place) =>
       showRemotePage(state, { kind: 'differences', ...place }),
     ),

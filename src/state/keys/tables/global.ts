@@ -7,6 +7,7 @@
 import { verbPhrase } from '../../../model/actions/action-name.ts';
 import { pick } from '../../../model/collections.ts';
 import { canLogInAgain } from '../../../model/lookup.ts';
+import { displayedCluster, nextStepsOf } from '../../derived.ts';
 import type { TravelDestination } from '../../effects.ts';
 import { startReading, toggleFollow } from '../../logs/reduce.ts';
 import { MAIN_VIEW_SPECS, MAIN_VIEWS, type MainView } from '../../main-views.ts';
@@ -16,7 +17,7 @@ import { runningRollout, toggleRolloutPause } from '../../rollouts.ts';
 import { rowText } from '../../row-text.ts';
 import { selectedEvent } from '../../rows.ts';
 import { type AppState, displayedData, topFrame } from '../../state.ts';
-import { showEvents, showView, stepBack, toggleHelp } from '../../view-stack.ts';
+import { hasBootToShow, showEvents, showView, stepBack, toggleHelp } from '../../view-stack.ts';
 import { INPUT_SCOPES, type KeyRow } from '../binding.ts';
 import { needsNoRunningAction, needsRecording } from '../conditions.ts';
 
@@ -181,6 +182,7 @@ export const GLOBAL_KEYS = [
     scopes: ['view'],
     title: 'next steps',
     help: 'Open the next steps: the actions that would fix what is broken, in the best order.',
+    when: (state) => displayedCluster(state).verdict !== 'ok' || nextStepsOf(state).length > 0,
     run: (state) => showView(state, 'steps'),
   },
   {
@@ -189,6 +191,7 @@ export const GLOBAL_KEYS = [
     scopes: ['view'],
     title: 'impact',
     help: 'Open the impact: which functions users have, why others fail, and where a request stops.',
+    when: (state) => displayedCluster(state).capabilities.length + state.topology.flow.length > 0,
     run: (state) => showView(state, 'impact'),
   },
   ...MAIN_VIEWS.map(
@@ -198,6 +201,7 @@ export const GLOBAL_KEYS = [
       kind: 'tab',
       scopes: ['view'],
       ...MAIN_VIEW_SPECS[view],
+      when: view === 'first-boot' ? hasBootToShow : undefined,
       run: (state) =>
         view === 'events' ? withEffect(showEvents(state), { kind: 'read-journals' }) : showView(state, view),
     }),
