@@ -28,6 +28,7 @@ export const tryConfig = (
   { env, cwd, home, flags, stdout }: CommandContext,
   configFile?: string,
   discovered?: LoadOptions['discovered'],
+  text?: string,
 ): LoadedConfig =>
   loadConfig({
     env,
@@ -35,6 +36,7 @@ export const tryConfig = (
     home,
     found: configFile,
     discovered,
+    text,
     file: flags.config,
     nodes: flags.nodes,
     inventoryFile: flags.inventory,
@@ -52,8 +54,12 @@ export const tryConfig = (
   });
 
 /** Reads the configuration and prints its notes on stderr. Throws a `Refusal` that lists its problems. */
-export const readConfig = (context: CommandContext, discovered?: LoadOptions['discovered']): Config => {
-  const loaded = tryConfig(context, undefined, discovered);
+export const readConfig = (
+  context: CommandContext,
+  discovered?: LoadOptions['discovered'],
+  text?: string,
+): Config => {
+  const loaded = tryConfig(context, undefined, discovered, text);
   if (!loaded.ok) throw wrongConfig(loaded.problems);
   // The call after a discovery reads the same files again, so it does not repeat their notes.
   const notes = discovered === undefined ? (loaded.config.notes ?? []) : [];

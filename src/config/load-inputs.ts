@@ -18,6 +18,8 @@ export type LoadOptions = Environment &
      * precedence.
      */
     readonly found?: string;
+    /** Stands in for the contents of the file. The checks of its owner and of its trust still apply. */
+    readonly text?: string;
     /** If neither a file nor a flag names nodes, this host is watched. */
     readonly orThisHost?: boolean;
     /** `--topology`: the path of a file, `plasmacloud` or `found`. */

@@ -29,7 +29,7 @@ export type LoadedConfig = { readonly ok: true; readonly config: Config } | Load
 export const loadConfig = (options: LoadOptions): AssembledConfig => {
   const search = findFile(options);
   if (!search.ok) return search;
-  const { file } = search;
+  const file = search.file && { ...search.file, text: options.text ?? search.file.text };
   const hasNoNodeSource = (file ?? options.nodes ?? options.inventoryFile) === undefined;
   const selection = nodesFromFlags(hasNoNodeSource ? { ...options, nodes: THIS_HOST } : options);
   if ('message' in selection) return { ok: false, problems: [selection] };

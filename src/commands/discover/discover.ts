@@ -18,6 +18,7 @@ import { hasConfig, readConfig } from '../load-config.ts';
 import { trustWritten } from '../trust.ts';
 import { differences } from './differences.ts';
 import { discoverThoroughly } from './find-services.ts';
+import { KEPT_SETTINGS, salvageConfig } from './salvage.ts';
 import { checkDestination, saveFile } from './save.ts';
 
 const TOPOLOGY_FILE = 'topology.yaml';
@@ -30,14 +31,14 @@ const flags = {
     type: directory,
     help: 'where to write topology.yaml and plasmatop.yaml (default: here); - prints them',
   },
-  force: { help: 'replace the files, and keep the old ones as .old' },
+  force: { help: 'replace the files, even invalid ones, and keep them as .old' },
   diff: { help: 'write nothing; print how the cluster differs from its topology' },
 } as const;
 
 /** The lines of a configuration that its replacement keeps. */
-const keptSettings = (file: string): string =>
-  Object.entries<unknown>(parse(readFileSync(file, 'utf8')) ?? {})
-    .filter(([key]) => ['cluster', 'tls', 'ssh', 'readOnly'].includes(key))
+const keptSettings = (configText: string): string =>
+  Object.entries<unknown>(parse(configText) ?? {})
+    .filter(([key]) => KEPT_SETTINGS.includes(key))
     .map(([key, value]) => `${key}: ${inlineYaml(value)}\n`)
     .join('');
 
@@ -61,12 +62,18 @@ const warnOfGaps = (discovery: DiscoveryResult, config: Config, { stderr }: Cont
 };
 
 /** Saves the topology and the configuration or, with `--out -`, prints them. */
-const writeFiles = (discovery: DiscoveryResult, config: Config, context: Context): void => {
+const writeFiles = (
+  discovery: DiscoveryResult,
+  config: Config,
+  context: Context,
+  salvagedText?: string,
+): void => {
   const { stdout, cwd } = context;
   const { out = '.', force = false, cluster = DEFAULT_CLUSTER_NAME } = context.flags;
   const configPath = resolve(cwd, out, CONFIG_FILE);
   const currentConfigPath = config.file === undefined ? undefined : resolve(cwd, config.file);
-  const keptLines = currentConfigPath === configPath ? keptSettings(currentConfigPath) : '';
+  const keptLines =
+    currentConfigPath === configPath ? keptSettings(salvagedText ?? readFileSync(configPath, 'utf8')) : '';
   const files = {
     [TOPOLOGY_FILE]: topologyText(discovery, cluster),
     [CONFIG_FILE]: `${configurationText(discovery, TOPOLOGY_FILE, nodeSettings(config))}${keptLines}`,
@@ -91,14 +98,17 @@ const discover = async (context: Context): Promise<number> => {
   const { stdout, cwd, stopped } = context;
   const { out = '.', force = false, diff } = context.flags;
   // The destination is checked first, so that half a minute of discovery is not wasted.
-  if (!diff && out !== '-')
+  const writesFiles = !diff && out !== '-';
+  if (writesFiles)
     for (const name of [TOPOLOGY_FILE, CONFIG_FILE]) checkDestination(resolve(cwd, out, name), force);
 
   if ((context.flags.nodes ?? context.flags.inventory) === undefined && !hasConfig(context)) {
     const remedy = 'name them with --nodes a,b,c or --inventory FILE; this host is --nodes this-host';
     throw refusal('no configuration names the nodes', remedy, exitCode.config);
   }
-  const config = readConfig({ ...context, takesFleet: true });
+  const salvagedText =
+    force && writesFiles ? salvageConfig(resolve(cwd, out, CONFIG_FILE), context) : undefined;
+  const config = readConfig({ ...context, takesFleet: true }, undefined, salvagedText);
   const discovery = await discoverThoroughly(config, context);
   if (stopped.aborted) return exitCode.ok;
   if (discovery === undefined)
@@ -109,7 +119,7 @@ const discover = async (context: Context): Promise<number> => {
     stdout.write(lines.length === 0 ? 'no differences\n' : `${lines.join('\n')}\n`);
     return lines.length === 0 ? exitCode.ok : exitCode.degraded;
   }
-  writeFiles(discovery, config, context);
+  writeFiles(discovery, config, context, salvagedText);
   return exitCode.ok;
 };
 

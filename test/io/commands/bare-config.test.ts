@@ -98,3 +98,19 @@ it('discover --force backs up the old configuration, keeps its settings, and tru
   });
   expect(await run('audit')).toMatchObject({ exitCode: 0 });
 });
+
+it('discover --force replaces a topology with errors, and keeps the nodes and the ssh settings', async () => {
+  const cwd = createTestDirectory();
+  const env = { XDG_STATE_HOME: createTestDirectory(), XDG_CONFIG_HOME: cwd };
+  const run = (...argv: readonly string[]) => runInProcess(argv, { cwd, env });
+  const nodes = '[{ name: node01, address: 127.0.0.1, ssh: node01, services: [gone] }]';
+  const ssh = `{ config: ${node.configFile}, sudoAsks: true }`;
+  writeFileSync(join(cwd, 'plasmatop.yaml'), `topology: topology.yaml\nnodes: ${nodes}\nssh: ${ssh}\n`);
+  writeFileSync(join(cwd, 'topology.yaml'), 'services: [');
+  expect(await run('discover', '--force', '--config', 'plasmatop.yaml')).toMatchObject({
+    exitCode: 0,
+    stderr: expect.stringContaining('unknown key "sudoAsks"'),
+  });
+  expect(readFileSync(join(cwd, 'topology.yaml.old'), 'utf8')).toBe('services: [');
+  expect(JSON.parse((await run('status', '--json')).stdout).instances).toMatchObject([{ id: 'web@node01' }]);
+});
