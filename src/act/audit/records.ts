@@ -173,7 +173,7 @@ export type AuditEnd = {
 
 /**
  * Identifies a record's cluster: its id, whether a configuration file gives it its name, and the machine of the
- * record's first node. Older records lack these fields.
+ * record's first node.
  */
 export type RecordIdentity = Readonly<{ clusterId?: string; isNamed?: boolean; nodeId?: string }>;
 
@@ -203,10 +203,9 @@ export const identityIn = (inventory: Inventory, { node, targets }: RecordTarget
 
 /**
  * Whether an entry is of this cluster. Another operator may know the cluster by another id, from a time when it had
- * other nodes, so the same machine counts, too. An entry without ids has only the cluster's name to go by.
+ * other nodes, so the same machine counts, too.
  */
 export const isOfCluster = (entry: AuditEntry, inventory: Inventory): boolean => {
-  if (entry.clusterId === undefined) return entry.cluster === inventory.cluster;
   if (entry.isNamed && inventory.isNamed && entry.cluster !== inventory.cluster) return false;
   const isSameMachine = entry.nodeId !== undefined && entry.nodeId === identityIn(inventory, entry).nodeId;
   return isSameMachine || entry.clusterId === inventory.id;
@@ -215,8 +214,8 @@ export const isOfCluster = (entry: AuditEntry, inventory: Inventory): boolean =>
 export type ClusterDescription = { readonly topology: Topology; readonly inventory: Inventory };
 
 /**
- * Whether the entry is proved to be about one machine of this cluster. An entry without ids is not, and neither is that
- * of a whole rollout, whose steps have their own entries.
+ * Whether the entry is proved to be about one machine of this cluster. That of a whole rollout is not, because its
+ * steps have their own entries.
  */
 export const isAboutMachineOf = (entry: AuditEntry, inventory: Inventory): boolean => {
   if (!isOfCluster(entry, inventory) || entry.targets !== undefined) return false;

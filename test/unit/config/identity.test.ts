@@ -127,10 +127,10 @@ it('does not apply a maintenance window to another machine with the same node na
   expect(maintenanceIn(maintenanceOnNode('web', before), after)).toEqual([]);
 });
 
-it('lists an audit record without cluster ids in the history, but ignores its maintenance window', () => {
+it('an audit record without ids belongs to no cluster, and its maintenance window is ignored', () => {
   const config = newOperatorLoader()({ nodes });
   const entriesWithoutIds = maintenanceOnNode('web', config, {});
-  expect(entriesWithoutIds.map((entry) => isOfCluster(entry, config.inventory))).toEqual([true]);
+  expect(entriesWithoutIds.map((entry) => isOfCluster(entry, config.inventory))).toEqual([false]);
   expect(maintenanceIn(entriesWithoutIds, config)).toEqual([]);
 });
 

@@ -180,7 +180,7 @@ describe('a maintenance window', () => {
   it('a maintenance window is opened by an audited stop, and lasts until the unit has run again', () => {
     const stop = JSON.stringify({
       ...{ id: '1', phase: 'intent', ts: new Date(START_MS).toISOString(), cluster: 'test', verb: 'stop' },
-      ...{ target: 'fiberlb@node02', node: 'node02', before: { 'fiberlb.service': 'a' } },
+      ...{ target: 'fiberlb@node02', node: 'node02', previousRuns: { 'fiberlb.service': 'a' } },
     });
     const verdictInInvocation = (invocation: string) => {
       const world = worldWithFailed(['fiberlb@node02'], { active: 'inactive', sub: 'dead', invocation });
@@ -201,7 +201,7 @@ describe('a maintenance window', () => {
           verb,
           outcome,
         },
-        ...{ target: 'fiberlb@node02', node: 'node02', before: { 'fiberlb.service': 'a' } },
+        ...{ target: 'fiberlb@node02', node: 'node02', previousRuns: { 'fiberlb.service': 'a' } },
       });
     const stop = auditOutcome('stop', 'succeeded');
     const audits = [

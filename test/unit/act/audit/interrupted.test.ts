@@ -64,7 +64,7 @@ it('distinguishes a console that was closed from an operator who ended the rollo
 it('does not report a rollout as interrupted if it is still running, targets other nodes or another cluster, or is a day old', () => {
   expect(findInterrupted([beginLine({ pid: LIVE_PID })])).toBeUndefined();
   expect(findInterrupted([beginLine({ targets: ['iam@web1'] })])).toBeUndefined();
-  expect(findInterrupted([beginLine({ cluster: 'other' })])).toBeUndefined();
+  expect(findInterrupted([beginLine({ clusterId: 'other' })])).toBeUndefined();
   expect(findInterrupted([beginLine()], START_MS + 24 * 3_600_000)).toBeUndefined();
 });
 

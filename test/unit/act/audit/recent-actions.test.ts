@@ -69,7 +69,7 @@ describe('recentActionTexts', () => {
       recentTexts(
         auditEntry({ writer: actor.writer }),
         auditEntry({ node: 'node01' }),
-        auditEntry({ cluster: 'other' }),
+        auditEntry({ clusterId: 'other' }),
         auditEntry({ atMs: SENT_AT_MS - 600_000 }),
         auditEntry({ target: 'iam@node02', units: ['iam.service'] }),
       ),

@@ -42,7 +42,7 @@ test("the events view lists the cluster's recent audited actions with their oper
   const records = [
     auditLinesFor('old', '00:00', 'succeeded', { ts: thirteenHoursAgo }),
     auditLinesFor('first', '09:10', 'failed'),
-    auditLinesFor('other', '09:20', 'succeeded', { cluster: 'test' }),
+    auditLinesFor('other', '09:20', 'succeeded', { clusterId: 'other' }),
     auditLinesFor('second', '09:30', 'succeeded'),
     auditLinesFor('step', '09:40', 'succeeded', { rollout: 'rollout' }),
     auditLinesFor('after-opening', '12:10', 'succeeded'),
