@@ -20,7 +20,7 @@ type Source = {
 /** The header names at most this many subjects in a sentence, and has this many sentences for different nodes. */
 const MAX_NAMED_SUBJECTS = 3;
 const MAX_NAMED_NODE_GROUPS = 2;
-const DEFAULT_REMEDY = 'add a check for it in the topology file, and remove the line from unanswered';
+const DEFAULT_REMEDY = 'add a check for it in the topology file, and remove the line from "blindSpots"';
 
 const subjectsOf = (spots: readonly BlindSpot[]): readonly string[] => [
   ...new Set(spots.map(({ subject }) => subject)),

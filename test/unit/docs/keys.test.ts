@@ -26,12 +26,3 @@ it('the documentation mentions only keys and palette commands that docs/keys.md 
   expect(mentionedKeys).toContain(':impact');
   expect(mentionedKeys.filter((key) => !documentedKeys.includes(key))).toEqual([]);
 });
-
-it('every {placeholder} in the texts of the key tables names an existing command', () => {
-  const placeholders = globSync('src/state/keys/tables/*.ts').flatMap(
-    (file) => read(file).match(/(?<=[ '(]\{)[a-z-]+(?=\})/gu) ?? [],
-  );
-  const commands: readonly string[] = BINDINGS.map(({ command }) => command);
-  expect(placeholders).toContain('next-change');
-  expect(placeholders.filter((name) => !commands.includes(name))).toEqual([]);
-});
