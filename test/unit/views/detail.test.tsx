@@ -8,6 +8,7 @@ import type { AppStore } from '../../../src/state/store.ts';
 import { QuorumSection } from '../../../src/views/detail/service-sections.tsx';
 import { SubjectPage } from '../../../src/views/detail/subject-page.tsx';
 import { Preview } from '../../../src/views/parts/page.tsx';
+import { withInsecureProbe } from '../../frames/sample-scenes.ts';
 import { textOf } from '../../helpers/mount.tsx';
 import {
   failedProbeResult,
@@ -54,6 +55,13 @@ describe('the page of an instance', () => {
     expect(text).toContain('failed      14:02:32 to 14:02:34, for 2 s, 4 s ago');
     expect(text).toContain('first error 503 Service Unavailable {"error":"no database"}');
     expect(text).toContain('last error  connect ECONNREFUSED 10.0.0.2:8080');
+  });
+
+  it('the page of an instance warns if its check did not verify the certificate', () => {
+    const store = sampleStore('healthy');
+    expect(instancePage(store, 'chainfire@node01')).not.toContain('NOT VERIFIED');
+    withInsecureProbe(store);
+    expect(instancePage(store, 'chainfire@node01')).toMatch(/tls +NOT VERIFIED/u);
   });
 
   it('the page of a discovered service notes that the service is partly guessed', () => {

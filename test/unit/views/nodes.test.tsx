@@ -11,7 +11,7 @@ import type { AppStore } from '../../../src/state/store.ts';
 import { NodesView } from '../../../src/views/nodes/nodes-view.tsx';
 import { openScreen } from '../../helpers/frame.tsx';
 import { textOf } from '../../helpers/mount.tsx';
-import { type Situation, sampleStore } from '../../helpers/sample-cluster.ts';
+import { NOW_MS, type Situation, sampleStore } from '../../helpers/sample-cluster.ts';
 
 const GREEN = 0x009e73;
 
@@ -40,6 +40,17 @@ describe('the row of a node', () => {
     const node03Line = screen.lines().findIndex((line) => line.startsWith(' node03'));
     expect(screen.cell(node03Line, 8)).toMatchObject({ text: '●', color: GREEN });
     screen.close();
+  });
+
+  it('the row of a dead node does not show the memory usage that it last reported', () => {
+    const store = openNodesView('node-lost');
+    const host = { atMs: NOW_MS - 30_000, fileSystems: [], memoryKib: { total: 1000, available: 630 } };
+    const observations = ['node01', 'node02'].map((node) => ({ kind: 'host', node, host }) as const);
+    store.dispatch({ kind: 'observed', observations, nowMs: NOW_MS });
+    const rows = renderNodes(store).split('\n');
+    const rowOf = (node: string) => rows.find((row) => row.slice(1).startsWith(node));
+    expect(rowOf('node01')).toContain('37');
+    expect(rowOf('node02')).not.toContain('37');
   });
 
   it('a node that has not answered yet is shown as unknown, not as failed', () => {
