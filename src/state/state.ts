@@ -27,15 +27,7 @@ import type { NodeVersions } from '../model/versions.ts';
 import type { LogsState } from './logs/state.ts';
 import type { MainView } from './main-views.ts';
 
-const PAGES = [
-  'detail',
-  'action',
-  'impact',
-  'remote-page',
-  'blind-spots',
-  'logs',
-  'help',
-] as const;
+const PAGES = ['detail', 'action', 'impact', 'remote-page', 'blind-spots', 'logs', 'help'] as const;
 
 export type ViewId = MainView | 'steps' | (typeof PAGES)[number];
 

@@ -13,13 +13,7 @@ import { isUp } from '../../model/unit-state.ts';
 import { isPrimaryLost } from '../health/check-verdict.ts';
 import { isWorseCapabilityStatus } from '../impact/capabilities.ts';
 import { asSentence, capabilitySentence, effectSentences, forUsers } from '../impact/user-impact.ts';
-import type {
-  CapabilityChange,
-  QuorumChange,
-  Stop,
-  StopSeverity,
-  WhatIf,
-} from './forecast-types.ts';
+import type { CapabilityChange, QuorumChange, Stop, StopSeverity, WhatIf } from './forecast-types.ts';
 
 type StopEffects = Omit<WhatIf, 'severity' | 'sentence'>;
 

@@ -6,7 +6,13 @@
  */
 
 import { unitLabel } from '../../model/actions/action-name.ts';
-import type { CapabilityState, Cluster, ClusterHealth, InstanceState, QuorumState } from '../../model/cluster.ts';
+import type {
+  CapabilityState,
+  Cluster,
+  ClusterHealth,
+  InstanceState,
+  QuorumState,
+} from '../../model/cluster.ts';
 import { type ClusterNode, type InstanceId, instanceId, type NodeName } from '../../model/inventory.ts';
 import { assessmentOf, instancesOf, isNodeUnreachable, unitOn } from '../../model/lookup.ts';
 import type { UnitFacts } from '../../model/observation.ts';

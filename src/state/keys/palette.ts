@@ -21,7 +21,7 @@ import { withDetailOf } from '../palette.ts';
 import { resolveShellNode, rowVerb } from '../resolve-target.ts';
 import { requestFor } from '../rollouts.ts';
 import { selectedSubject } from '../rows.ts';
-import type { AppState, ResourceId } from '../state.ts';
+import { type AppState, isThisHost, type ResourceId } from '../state.ts';
 import { subjectOf } from '../subjects.ts';
 import { isUnnamedLevel } from '../tree/rows.ts';
 import { timerJobRequest } from '../unit-commands.ts';
@@ -55,13 +55,13 @@ const subjectLabel = (id: ResourceId | undefined): string | undefined => {
 };
 
 /** Joins the title of a command with the name of its row, as in "logs of iam on node02". */
-const ROW_PHRASES: Partial<Record<Command, (title: string, row: string) => string>> = {
+const ROW_PHRASES: Partial<Record<Command, (title: string, row: string, state: AppState) => string>> = {
   logs: (title, row) => `${title} of ${row}`,
-  shell: (title, row) => `${title} on ${row} (ssh)`,
+  shell: (title, row, state) => `${title} on ${row}${isThisHost(state) ? '' : ' (ssh)'}`,
 };
 
-const withRow = (command: Command, title: string, row: string | undefined): string =>
-  row === undefined ? title : (ROW_PHRASES[command]?.(title, row) ?? `${title} ${row}`);
+const withRow = (state: AppState, command: Command, title: string, row: string | undefined): string =>
+  row === undefined ? title : (ROW_PHRASES[command]?.(title, row, state) ?? `${title} ${row}`);
 
 const ON_SELECTED_ROW: readonly Command[] = ['open', 'mark', 'logs', 'fold', 'unfold'];
 
@@ -81,7 +81,7 @@ const entryText = (state: AppState, binding: Binding): string => {
   if (customCommand !== undefined)
     return customCommandTitle(customCommand, customCommandTargets(state, customCommand));
   if (binding.command === 'view-units') return `${binding.title} (top)`;
-  return withRow(binding.command, titleOf(state, binding), targetLabelOf(state, binding.command));
+  return withRow(state, binding.command, titleOf(state, binding), targetLabelOf(state, binding.command));
 };
 
 const NAVIGATION: readonly Command[] = ['open', 'back', 'close', 'fold', 'unfold', 'next-problem'];
@@ -175,7 +175,7 @@ const otherTargetEntries = (state: AppState): readonly PaletteEntry[] => {
   const entry = (command: Command, on: ResourceId, row: string) => {
     const binding = bindings.get(command);
     if (binding === undefined) return [];
-    const label = withRow(command, binding.title, row);
+    const label = withRow(state, command, binding.title, row);
     return {
       id: `${command} ${label}`,
       text: label,

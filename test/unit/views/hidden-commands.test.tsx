@@ -18,7 +18,9 @@ const withoutBootSteps = (state: AppState): AppState => ({
 });
 
 const withBootingNodes = (state: AppState): AppState => {
-  const units = [...state.facts.units].map(([node, one]) => [node, { ...one, systemState: 'starting' }] as const);
+  const units = [...state.facts.units].map(
+    ([node, one]) => [node, { ...one, systemState: 'starting' }] as const,
+  );
   return { ...state, facts: { ...state.facts, units: new Map(units) } };
 };
 
@@ -65,13 +67,25 @@ describe('commands without content', () => {
     palette: paletteHits(withUi(state, { palette: { text: title, selectedId: undefined } })).some(
       ({ item }) => item.text === title,
     ),
-    help: textOf(<HelpView />, withUi(state, { helpInFull: true }), { columns: 200, rows: 200 }).includes(help),
+    help: textOf(<HelpView />, withUi(state, { helpInFull: true }), { columns: 200, rows: 200 }).includes(
+      help,
+    ),
   });
 
   it.each([
     ['boot', 'Open the boot', healthy, () => withoutBootSteps(healthy())],
-    ['impact', 'Open the impact', () => withoutRequestPath(healthy()), () => withoutCapabilities(withoutRequestPath(healthy()))],
-    ['impact', 'Open the impact', () => withoutCapabilities(healthy()), () => withoutCapabilities(withoutRequestPath(healthy()))],
+    [
+      'impact',
+      'Open the impact',
+      () => withoutRequestPath(healthy()),
+      () => withoutCapabilities(withoutRequestPath(healthy())),
+    ],
+    [
+      'impact',
+      'Open the impact',
+      () => withoutCapabilities(healthy()),
+      () => withoutCapabilities(withoutRequestPath(healthy())),
+    ],
     ['next steps', 'Open the next steps', () => sampleStore('quorum-lost').getState(), healthy],
     ['cancel', 'End the selected or running action', withRunningAction, healthy],
     ['diff', 'Compare the nodes', healthy, () => withOneNode(healthy())],

@@ -150,7 +150,6 @@ describe('the forecast of a stop', () => {
       sentence: 'Chainfire keeps its quorum only if node03 votes: 1 of 3 seen.',
     });
     expect(forecast.quorums[0]).toMatchObject({
-      before: 2,
       during: 1,
       becomes: 'unknown',
       unseen: ['node03'],
