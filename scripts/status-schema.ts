@@ -588,6 +588,10 @@ const sshFailure = z.strictObject({
     .describe(
       'This field is present if ssh gets no response but the node refuses a connection to another port, which shows that the node is up.',
     ),
+  summary: z
+    .string()
+    .optional()
+    .describe('This field has a few words on what is wrong, if the kind alone does not say it.'),
   mayAwaitSignOn: z
     .literal(true)
     .optional()

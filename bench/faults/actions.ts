@@ -116,7 +116,7 @@ export const fix = async (
   await session.until((screen) => !screen.includes('Ctrl-Y waits'), DECISION_MS);
   // It also rejects a yes that comes before the checked plan can have been read.
   await sleep(READING_MS);
-  const [, name] = /Type (\S+) to continue/u.exec(session.text()) ?? [];
+  const [, name] = /Type "(\S+)" to continue/u.exec(session.text()) ?? [];
   const isPlain = name === undefined && session.text().includes('Ctrl-Y');
   if (!isPlain && !(name !== undefined && mayType)) {
     session.type('esc');

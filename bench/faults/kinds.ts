@@ -44,7 +44,7 @@ const ALL = {
     cause: /open files|descriptors/iu,
     byHand: /LimitNOFILE|open files|descriptors/iu,
   },
-  'full-folder': { cause: /is full|no space/iu, byHand: /free space/iu },
+  'full-folder': { cause: /is full|no space/iu, byHand: /free up space/iu },
   port: FILTER,
   'new-connections': FILTER,
   'drop-in': { mayPass: true, byHand: /drop-in|its log/iu },

@@ -182,7 +182,7 @@ const firstCause = (header: Header): string => {
 };
 
 /**
- * The first recommended step, such as "free space on /var/lib: mariadb on node01"; undefined if the header has none.
+ * The first recommended step, such as "free up space in /var/lib: mariadb on node01"; undefined if the header has none.
  */
 export const firstStep = ({ lines }: Header): string | undefined =>
   lines.find((line) => line.startsWith(`${NEXT_LABEL} `))?.replace(pattern`^${NEXT_LABEL} `, '');

@@ -2,7 +2,7 @@
 
 import { resolve } from 'node:path';
 import { matchesAuditFilter, type ParsedAudit } from '../act/audit/read.ts';
-import type { AuditEntry } from '../act/audit/records.ts';
+import { type AuditEntry, displayedVerbOf } from '../act/audit/records.ts';
 import { readFullAudit } from '../act/audit-file/read.ts';
 import { utcOffsetMinutes } from '../lib/clock.ts';
 import { codeOf } from '../lib/error-code.ts';
@@ -46,7 +46,7 @@ export const auditLines = (
     entries.map((entry) => [
       formatDateTime(entry.atMs, offsetMinutes(entry.atMs)),
       userLabel(entry),
-      `${(entry.targets ? undefined : entry.customCommand) ?? entry.verb} ${entry.target}`,
+      `${(entry.targets ? undefined : entry.customCommand) ?? displayedVerbOf(entry)} ${entry.target}`,
       entry.end?.durationMs === undefined ? '-' : `${formatTook(entry.end.durationMs)} in total`,
       sanitiseLine(outcomeText(entry), Number.POSITIVE_INFINITY),
     ]),

@@ -2,6 +2,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
+import { typeInstruction } from '../act/plan/risk.ts';
 import { createInactivityTimer } from '../lib/active-time.ts';
 import type { CommandContext } from './command.ts';
 
@@ -59,7 +60,7 @@ export const promptConfirmation = async (
   // The operator can read the plan meanwhile. The prompt appears only when input is no longer discarded.
   await discardTypeahead(context);
   const prompt =
-    requiredName === undefined ? 'Continue? [y/N] ' : `${riskText}Type ${requiredName} to continue: `;
+    requiredName === undefined ? 'Continue? [y/N] ' : `${riskText} ${typeInstruction(requiredName)} `;
   stderr.write(banner === undefined ? prompt : `[${banner}] ${prompt}`);
   const input = await readLine(context);
   if (input === undefined) stderr.write('\n');

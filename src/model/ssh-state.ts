@@ -40,6 +40,8 @@ const sshFailureSchema = z.object({
   /** ssh's last line of error output, sanitised. */
   detail: z.string(),
   remedy: z.string(),
+  /** A few words for the headline, where the kind alone does not say what is wrong. */
+  summary: z.string().optional(),
   /** The jump host (ProxyJump, ProxyCommand) cannot be reached, and not the node itself. */
   atJump: z.literal(true).optional(),
   /** ssh gets no answer, but the node refuses a connection to another port. */

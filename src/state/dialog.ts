@@ -106,6 +106,7 @@ export const dialogWithNewPlan = (
     typed: '',
     page: 0,
     update: needsReview ? 'changed' : refusalUpdate,
+    pastRefusal: refusalUpdate && oldPlan.refusals[0],
   };
 };
 
@@ -184,7 +185,7 @@ export const canConfirm = ({ dialog, unreadable }: Pick<Ui, 'dialog' | 'unreadab
     if (refusal !== undefined) return `refused: ${refusal}`;
     if (dialog.update === 'changed') return 'The plan has changed. Read it again, and press enter.';
     if (plan.confirmationText !== undefined && plan.confirmationText !== typed)
-      return `type ${plan.confirmationText} to go on`;
+      return `type "${plan.confirmationText}" to continue`;
   }
   if (unreadable !== undefined) return unreadable;
   return isArmed(dialog) || notReadyText(dialog);

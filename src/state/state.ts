@@ -117,6 +117,8 @@ export type ActionDialog = Confirmation & {
   readonly recent?: readonly string[];
   /** `allowed`: a refused plan became possible. `changed`: the plan goes beyond `reviewedPlan`; no yes counts. */
   readonly update?: 'allowed' | 'changed';
+  /** With the update `allowed`: the refusal that no longer applies. */
+  readonly pastRefusal?: string;
   /** The page shown when the dialog has more lines than fit. Any integer; it wraps around at the last page. */
   readonly page?: number;
   /** In a fix: the name of the target whose step the operator has selected, to drop it. */

@@ -27,7 +27,7 @@ testSampleScenes([
     prepare: withPlanner,
     shows: [
       'Stop 3 marked?',
-      'LOST for chainfire and flaredb: 3 votes now and 0 afterwards',
+      'LOST for chainfire and flaredb: 3 votes now and 0 ║ ║ afterwards',
       'Ctrl-Y after the name',
     ],
   },
@@ -77,9 +77,9 @@ testSampleScenes([
     prepare: withPlanner,
     hasSnapshot: true,
     shows: [
-      'Fix the cluster?',
+      'Fix: run 4 steps?',
       `1. ${restartStep('chainfire', 'node02')}`,
-      'does not fix flashdns on node02',
+      'will not fix flashdns on node02',
     ],
   },
   {
@@ -97,7 +97,7 @@ testSampleScenes([
     hasSnapshot: true,
     shows: [
       `${restartTitle('chainfire', 'node02')}?`,
-      '3 votes now, 2 during the action',
+      '3 votes now, 2 during the │ │ action',
       `${READY_FOR_YES}, run it`,
     ],
   },
@@ -122,7 +122,7 @@ testSampleScenes([
     keys: ['2', ...paletteKeys('stop'), 'disk', ENTER, 'node'],
     prepare: withPlanner,
     mode: REASON_REQUIRED,
-    shows: ['why disk', 'Type node01 to continue: node▏'],
+    shows: ['why disk', 'Type "node01" to continue: node▏'],
   },
   {
     name: 'confirm-start',
@@ -131,7 +131,7 @@ testSampleScenes([
     prepare: withPlanner,
     shows: [
       'regained for chainfire: 1 vote now and 2 if this helps',
-      'the start limit of chainfire is cleared first',
+      'The start limit of chainfire will be cleared first',
     ],
   },
   {
@@ -154,7 +154,7 @@ testSampleScenes([
     keys: ['2', ...paletteKeys('stop'), 'node'],
     prepare: withPlanner,
     hasSnapshot: true,
-    shows: ['Stop all services on node01?', 'chainfire.service +8 units', 'Type node01 to continue: node▏'],
+    shows: ['Stop all services on node01?', 'chainfire.service +8 units', 'Type "node01" to continue: node▏'],
   },
   {
     name: 'confirm-typed',
@@ -163,8 +163,8 @@ testSampleScenes([
     prepare: withPlanner,
     hasSnapshot: true,
     shows: [
-      'LOST for chainfire and flaredb: 2 votes now, 1 during the action',
-      'This breaks the quorum. Type chainfire to continue: chainf▏',
+      'LOST for chainfire and flaredb: 2 votes now, 1 during ║ ║ the action',
+      'This would break the quorum. Type "chainfire" to continue: chainf▏',
       'Ctrl-Y after the name',
     ],
   },
@@ -175,7 +175,7 @@ testSampleScenes([
     prepare: withPlanner,
     size: [60, 16],
     hasSnapshot: true,
-    shows: ['LOST for chainfire', '↓ shows 2 more lines', 'to continue: chainf▏'],
+    shows: ['LOST for chainfire', '↓ shows 3 more lines', 'to continue: chainf▏'],
   },
   {
     name: 'confirm-reason',
@@ -200,7 +200,7 @@ testSampleScenes([
     keys: ['g', 'l', 'j', 'r', 'new certificate', ENTER, 'chainf'],
     prepare: withPlanner,
     mode: REASON_REQUIRED,
-    shows: ['why new certificate', 'Type chainfire to continue: chainf▏'],
+    shows: ['why new certificate', 'Type "chainfire" to continue: chainf▏'],
   },
   {
     name: 'confirm-banner',

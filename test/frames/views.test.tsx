@@ -263,7 +263,7 @@ testSampleScenes([
     situation: 'healthy',
     keys: ['4'],
     prepare: withActions,
-    shows: ['› restart runs, by this console', '› restart done, by this console'],
+    shows: ['› restart running, by this console', '› restart done, by this console'],
   },
   {
     name: 'events-none',
@@ -325,7 +325,7 @@ testSampleScenes([
         'restarted, but not healthy after 30 s: 503 no leader, term 7; still stopped: flaredb, iam and iam-initial-setup',
     }),
     hasSnapshot: true,
-    shows: ['esc dismisses', 'not healthy after 30 s', 'flaredb, iam and iam-initial-setup'],
+    shows: ['L log esc dismisses', 'not healthy after 30 s', 'flaredb, iam and iam-initial-setup'],
   },
   {
     name: 'nodes-without-feeds',

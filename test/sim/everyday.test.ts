@@ -42,7 +42,7 @@ it('"run now" on a timer starts its service unit, not the timer unit', async () 
   await screen.until('backup.timer');
   expect(await screen.press('/', 'backup.timer', 'enter')).toContain('r run now');
   await screen.press('l', 'j', 'r');
-  await screen.until('Type backup');
+  await screen.until('Type "backup"');
   await screen.press(...'backup');
   const confirmation = await screen.until(READY_FOR_YES);
   expect(confirmation).toMatch(/Run backup on node01 now\?.* -- backup\.service/su);

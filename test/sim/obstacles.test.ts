@@ -135,7 +135,7 @@ it('continuing an interrupted rollout requires typing the service name if two of
   for (const node of ['node01', 'node02']) await onNode(node, 'sudo systemctl stop fiberlb');
   await next.until(/FiberLB is down/u);
   await next.press(...paletteKeys('continue rollout'));
-  await next.until('Type fiberlb to continue');
+  await next.until('Type "fiberlb" to continue');
 });
 
 it('the next console continues an interrupted rollout with its remaining targets', async () => {

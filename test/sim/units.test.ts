@@ -61,7 +61,7 @@ it('runs the service of a timer on all nodes of its row, even after a cancelled 
   await screen.press('3', '/', 'logrotate.timer', 'enter', 'r');
   await screen.until('Run logrotate');
   await screen.press('esc', 'r');
-  await screen.until('Type logrotate');
+  await screen.until('Type "logrotate"');
   await screen.press(...'logrotate');
   await confirmDialog(screen);
   await screen.until('3 of 3 done');

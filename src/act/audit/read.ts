@@ -71,6 +71,7 @@ const entryOf = (fields: Fields, id: string, atMs: number): AuditEntry => {
     ...(fields.isNamed === true && { isNamed: true }),
     ...(fields.nodeId === undefined ? {} : { nodeId: asText(fields.nodeId) }),
     verb: asText(fields.verb) || '?',
+    ...(fields.displayedVerb === undefined ? {} : { displayedVerb: asText(fields.displayedVerb) }),
     ...(fields.customCommand === undefined ? {} : { customCommand: asText(fields.customCommand) }),
     target: asText(fields.target) || node,
     ...(Array.isArray(fields.targets)
@@ -172,7 +173,7 @@ export const matchesAuditFilter = (entry: AuditEntry, filter: AuditFilter): bool
   (filter.sinceMs === undefined || entry.atMs >= filter.sinceMs) &&
   (filter.target === undefined || isTarget(entry, filter.target)) &&
   (filter.node === undefined || entry.node === filter.node) &&
-  (filter.verb === undefined || entry.verb === filter.verb) &&
+  (filter.verb === undefined || entry.verb === filter.verb || entry.displayedVerb === filter.verb) &&
   (filter.user === undefined || entry.user.name === filter.user || entry.user.sudoUser === filter.user) &&
   (filter.outcome === undefined || entry.end?.outcome === filter.outcome) &&
   (filter.open !== true || entry.end === undefined);

@@ -11,6 +11,7 @@ import type { Inventory, NodeName } from '../../model/inventory.ts';
 import { formatAge } from '../../model/text/durations.ts';
 import {
   type AuditEntry,
+  displayedVerbOf,
   isOfCluster,
   isSameWriter,
   type Operator,
@@ -65,7 +66,7 @@ export const recentActionTexts = (
     const age = formatAge(nowMs - entry.atMs);
     return {
       atMs: entry.atMs,
-      text: `${operator} ${pastTense(entry.verb)} ${entry.target} ${age} ago: ${endingText(entry)}`,
+      text: `${operator} ${pastTense(displayedVerbOf(entry))} ${entry.target} ${age} ago: ${endingText(entry)}`,
     };
   };
   return [...entries.filter(isRelevant).toReversed().map(describe), ...sudoActions]

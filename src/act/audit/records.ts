@@ -40,6 +40,8 @@ export const recordHeader = (id: string, cluster: string, nowMs: number, reason?
 
 type ActionCommon = RecordCommon & {
   readonly verb: Verb;
+  /** The verb that the operator has read, if it differs: the rerun of a failed service is a restart. */
+  readonly displayedVerb?: Verb;
   /** The name of the custom command that the verb `run` runs. */
   readonly customCommand?: string;
   /** "chainfire@node02", "flaredb-cluster-join@node03", "node02". */
@@ -62,6 +64,7 @@ type ActionCommon = RecordCommon & {
 /** A rollout: one verb over several targets. Each step has its own records. */
 type RolloutCommon = RecordCommon & {
   readonly verb: Verb | 'fix';
+  readonly displayedVerb?: Verb | 'fix';
   readonly customCommand?: string;
   /** "chainfire on 3 nodes". */
   readonly target: string;
@@ -230,6 +233,8 @@ export type AuditEntry = RecordIdentity & {
   readonly atMs: number;
   readonly cluster: string;
   readonly verb: string;
+  /** The verb for people, if it differs from `verb`. */
+  readonly displayedVerb?: string;
   readonly customCommand?: string;
   readonly target: string;
   /** The targets of a rollout, in the planned order; absent for a single action. */
@@ -257,6 +262,9 @@ export type AuditEntry = RecordIdentity & {
   readonly cause?: string;
   readonly end?: AuditEnd;
 };
+
+/** The entry's verb as the operator has read it in the confirmation. */
+export const displayedVerbOf = ({ verb, displayedVerb }: AuditEntry): string => displayedVerb ?? verb;
 
 /** Whether the audit log has no result for the action, or only the note that nobody saw its end. */
 export const isResultMissing = ({ end }: AuditEntry): boolean =>

@@ -7,8 +7,11 @@
 import type { Action, Plan, Risk } from '../../model/action.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
+import { unitOn } from '../../model/lookup.ts';
+import { interruptedUnits } from '../../model/planned-change.ts';
 import { isSameService } from '../../model/topology/shared-unit-names.ts';
 import type { UnitName } from '../../model/topology.ts';
+import { isUp } from '../../model/unit-state.ts';
 import { isHigherRisk } from './risk.ts';
 
 type UnitsOfPlan = Pick<Plan, 'verb' | 'target' | 'units' | 'propagatesTo' | 'starts'>;
@@ -59,3 +62,7 @@ export const resolveConflicts = <Costs extends { readonly risk?: Risk }>(
     ? { costs: costsAfterWaiting, behind: [...onSameNode, ...onOtherNodes] }
     : { costs: costsNow, behind: onSameNode };
 };
+
+/** Whether the plan stops no running unit, and so has nothing to lose. */
+export const stopsNoRunningUnit = (cluster: Cluster, { target, changes }: Plan): boolean =>
+  !interruptedUnits(changes).some((unit) => isUp(unitOn(cluster, target.node, unit)));

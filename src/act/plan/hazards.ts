@@ -162,6 +162,8 @@ const probableGroupHazards = (input: HazardInput): readonly string[] => {
     const keepsMajority = 2 * healthyPeerCount > members.length + unreadNodes(cluster, service.name).length;
     const isDispensable = keepsMajority || targetMember.verdict === 'down' || members.length === 1;
     if (areAllPeersHealthy && isDispensable) return [];
+    if (replicatesAsynchronously(service) && targetMember.raft === 'follower')
+      return `${service.name} on ${input.node} is a replica: if it is a synchronous one, writes will wait for it`;
     return `${service.name} may stop working without this instance: its instances connect to each other on port ${port}, so they may need a quorum or a primary`;
   });
 };

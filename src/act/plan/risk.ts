@@ -21,24 +21,24 @@ const RISKS: Readonly<Record<Risk['kind'], (titles: readonly string[]) => RiskTe
     would: 'lose changes that only one side of a split group has',
     sentence: 'This group has two leaders, so changes may be lost.',
   }),
-  quorum: () => ({ would: 'break a quorum', sentence: 'This breaks the quorum.' }),
+  quorum: () => ({ would: 'break a quorum', sentence: 'This would break the quorum.' }),
   'unknown-votes': () => ({
     would: 'risk a quorum whose votes are not known',
     sentence: 'This may break the quorum.',
   }),
   capability: (titles) => ({
     would: `interrupt ${titlesText(titles.map(inSentence))}`,
-    sentence: `This interrupts ${titlesText(titles.map(inSentence))}.`,
+    sentence: `This would interrupt ${titlesText(titles.map(inSentence))}.`,
   }),
   system: () => ({
     would: 'interrupt a part of the operating system',
-    sentence: 'This interrupts a part of the operating system.',
+    sentence: 'This would interrupt a part of the operating system.',
   }),
   'last-instance': (titles) => ({
     would: `stop the last working instance of ${titlesText(titles)}`,
-    sentence: `This stops the last working instance of ${titlesText(titles)}.`,
+    sentence: `This would stop the last working instance of ${titlesText(titles)}.`,
   }),
-  'stays-down': () => ({ would: 'reduce redundancy', sentence: 'It does not start again by itself.' }),
+  'stays-down': () => ({ would: 'reduce redundancy', sentence: 'It will not start again by itself.' }),
   'may-stay-down': () => ({ would: 'reduce redundancy', sentence: 'It may not start again by itself.' }),
   hazard: () => ({ would: 'have a hazard', sentence: 'This is not known to be safe.' }),
   unproved: () => ({
@@ -61,6 +61,17 @@ export const residualRisk = ({
 };
 
 export const riskTexts = (risk: Risk): RiskTexts => RISKS[risk.kind](titlesOf(risk));
+
+/** Says why the operator must type a name; empty without a risk. A quorum that is not seen to hold cannot break. */
+export const riskSentence = ({ risk, quorum }: Pick<Plan, 'risk' | 'quorum'>): string => {
+  if (risk === undefined) return '';
+  const atRisk = quorum.filter(({ breaks }) => breaks);
+  const lacksVotes = atRisk.length > 0 && atRisk.every(({ now, needed }) => now < needed);
+  return risk.kind === 'quorum' && lacksVotes ? 'The quorum may need this vote.' : riskTexts(risk).sentence;
+};
+
+/** The name is quoted, because `Type 2 nodes` would ask for the names of two nodes. */
+export const typeInstruction = (name: string): string => `Type "${name}" to continue:`;
 
 const HIGHEST_FIRST = Object.keys(RISKS);
 

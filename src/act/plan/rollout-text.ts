@@ -3,7 +3,7 @@
  * fix. Pure.
  */
 
-import { asSentence } from '../../diagnose/impact/user-impact.ts';
+import { asSentence, inSentence } from '../../diagnose/impact/user-impact.ts';
 import type { ActionTarget } from '../../model/action.ts';
 import {
   actionName,
@@ -15,12 +15,44 @@ import {
 import { isBuiltInReboot } from '../../model/actions/custom-command.ts';
 import { singleActionOf, singlePlanOf } from '../../model/actions/rollouts.ts';
 import { isGoodOutcome } from '../../model/actions/verbs.ts';
-import type { Rollout, RolloutPlan } from '../../model/rollout.ts';
+import type { PlannedStep, Rollout, RolloutPlan, StepRole } from '../../model/rollout.ts';
+import { serviceByName } from '../../model/topology/graph.ts';
+import { replicatesAsynchronously } from '../../model/topology/replication.ts';
+import type { ServiceName, Topology } from '../../model/topology.ts';
+
+/** Whether the service's members are a primary and its replicas, instead of a leader and its followers. */
+export const hasPrimary = (topology: Topology, name: ServiceName): boolean => {
+  const service = serviceByName(topology, name);
+  return service !== undefined && replicatesAsynchronously(service);
+};
+
+const ROLE_LABELS: Partial<Record<StepRole, string>> = {
+  alone: 'isolated leader',
+  'jump-host': 'jump host',
+  'console-host': 'this host',
+};
+
+const DATABASE_ROLE_LABELS: Partial<Record<StepRole, string>> = {
+  alone: 'isolated primary',
+  leader: 'primary',
+  follower: 'replica',
+};
+
+/** Names the role of a step's target in the terms of its kind of group. */
+export const roleLabel = (topology: Topology, { role, plan: { target } }: PlannedStep): string => {
+  const isDatabase = target.kind === 'instance' && hasPrimary(topology, target.service);
+  return (isDatabase ? DATABASE_ROLE_LABELS[role] : undefined) ?? ROLE_LABELS[role] ?? role;
+};
+
+/** The verb of a rollout as the operator reads it, which is "restart" for the rerun of failed services. */
+export const displayedRolloutVerb = ({ verb, steps: [step] }: RolloutPlan): RolloutPlan['verb'] =>
+  verb === 'rerun' && step !== undefined ? displayedVerb(step.plan) : verb;
 
 /** The verb followed by a space; empty for a reboot, whose name already begins with its verb. */
-const verbPrefix = ({ verb, customCommand, steps }: RolloutPlan): string => {
+const verbPrefix = (plan: RolloutPlan): string => {
+  const { verb, customCommand, steps } = plan;
   if (isBuiltInReboot(customCommand)) return '';
-  return steps[0]?.plan.isJob && verb !== 'fix' ? 'run ' : `${verbPhrase(verb)} `;
+  return steps[0]?.plan.isJob && verb !== 'fix' ? 'run ' : `${verbPhrase(displayedRolloutVerb(plan))} `;
 };
 
 /** Returns a name such as "restart chainfire@node02", "restart chainfire on 3 nodes" or "stop 3 marked". */
@@ -41,8 +73,14 @@ const scopeText = ({ name, customCommand, targets, steps }: RolloutPlan): string
   return services.size === 1 && service !== undefined ? `${service} on ${count} nodes` : `${count} targets`;
 };
 
+/** Says what a fix does, which may be far less than "fix the cluster": "Fix: start nginx on node01". */
+const fixTitle = ({ plan }: PlannedStep, stepCount: number): string =>
+  `Fix: ${stepCount === 1 ? inSentence(actionTitle(plan)) : `run ${stepCount} steps`}`;
+
 /** Returns the title of a confirmation, such as "Restart chainfire on node02" or "Stop chainfire on 1 of 3 nodes". */
 export const rolloutTitle = (plan: RolloutPlan): string => {
+  const [firstStep] = plan.steps;
+  if (plan.verb === 'fix' && firstStep !== undefined) return fixTitle(firstStep, plan.steps.length);
   const singlePlan = singlePlanOf(plan);
   return singlePlan ? actionTitle(singlePlan) : asSentence(`${verbPrefix(plan)}${scopeText(plan)}`);
 };

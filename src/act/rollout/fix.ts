@@ -21,6 +21,7 @@ import type { ServiceName, UnitName } from '../../model/topology.ts';
 import { isUp } from '../../model/unit-state.ts';
 import { requestFailuresByService } from '../outcome/requests.ts';
 import { unprovedTexts } from '../plan/change-text.ts';
+import { stopsNoRunningUnit } from '../plan/conflicts.ts';
 import { outageCauses } from '../plan/fix-scope.ts';
 import {
   fixActions,
@@ -41,7 +42,7 @@ import {
 } from '../plan/steps.ts';
 import { withRestoredVotes, worstQuorumForecasts } from './forecast.ts';
 import { type Baseline, baselineOf } from './health-gate.ts';
-import { roleOf, stagesOf, stopsNoRunningUnit } from './order.ts';
+import { roleOf, stagesOf } from './order.ts';
 import { conflictingRollout, type Planning, planRollout, TARGETS_MAX, totalsOf } from './plan.ts';
 
 /** The request for a fix, and the `causes` of the outage that it repairs. */

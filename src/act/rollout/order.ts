@@ -9,14 +9,13 @@ import { loneLeader } from '../../diagnose/steps/alternatives.ts';
 import { isAwaitedLeader } from '../../diagnose/steps/promotion.ts';
 import type { ActionTarget, Plan } from '../../model/action.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import { instanceAt, instancesOfTarget, unitOn } from '../../model/lookup.ts';
-import { interruptedUnits } from '../../model/planned-change.ts';
+import { instanceAt, instancesOfTarget } from '../../model/lookup.ts';
 import type { StepRole } from '../../model/rollout.ts';
 import { sentenceList } from '../../model/text/phrases.ts';
 import { peerPortOf, replicatesAsynchronously } from '../../model/topology/replication.ts';
 import { serviceAt } from '../../model/topology/shared-unit-names.ts';
 import type { ServiceName } from '../../model/topology.ts';
-import { isUp } from '../../model/unit-state.ts';
+import { stopsNoRunningUnit } from '../plan/conflicts.ts';
 import { hostRoleOf } from '../plan/shutdown.ts';
 
 /** Lower ranks run first. `alone` is a leader that most members have left, and `plain` has no known role. */
@@ -84,10 +83,10 @@ export const inRolloutOrder = <T>(
 };
 
 /** Explains the order, as in "what is already down first, the leader last"; empty if the order does not matter. */
-export const orderSummary = (roles: readonly StepRole[]): string => {
+export const orderSummary = (roles: readonly StepRole[], leader = 'leader'): string => {
   if (roles.length < 2) return '';
   const isMixed = new Set(roles).size > 1;
-  const leaderLabel = roles.filter((role) => role === 'leader').length > 1 ? 'leaders' : 'the leader';
+  const leaderLabel = roles.filter((role) => role === 'leader').length > 1 ? 'leaders' : `the ${leader}`;
   const lastLabels = [
     ...(roles.includes('leader') ? [leaderLabel] : []),
     ...(roles.includes('jump-host') ? ['the jump host'] : []),
@@ -95,15 +94,11 @@ export const orderSummary = (roles: readonly StepRole[]): string => {
   ];
   const rules = [
     ...(isMixed && roles.includes('down') ? ['what is already down first'] : []),
-    ...(isMixed && roles.includes('alone') ? ['the isolated leader before the others'] : []),
+    ...(isMixed && roles.includes('alone') ? [`the isolated ${leader} before the others`] : []),
     ...(lastLabels.length > 0 ? [`${sentenceList(lastLabels)} last`] : []),
   ];
   return rules.join(', ');
 };
-
-/** Whether the plan stops no running unit, and so has nothing to lose. */
-export const stopsNoRunningUnit = (cluster: Cluster, { target, changes }: Plan): boolean =>
-  !interruptedUnits(changes).some((unit) => isUp(unitOn(cluster, target.node, unit)));
 
 /** Returns the known or probable groups of which the plan starts a member, and whose members may start together. */
 const groupsOf = (cluster: Cluster, { target, units, starts }: Plan): readonly ServiceName[] =>

@@ -15,7 +15,7 @@ import { plural } from '../../model/text/phrases.ts';
 import { staysDown } from '../../model/unit-state.ts';
 import { projectAfterStarts } from '../plan/hazards.ts';
 import { type PlanInput, planAction } from '../plan/plan.ts';
-import { rolloutName } from '../plan/rollout-text.ts';
+import { roleLabel, rolloutName } from '../plan/rollout-text.ts';
 import { highestRisk, withRestoredVotes, withSharedRisk, worstQuorumForecasts } from './forecast.ts';
 import { inRolloutOrder, orderSummary, roleOf } from './order.ts';
 
@@ -213,6 +213,7 @@ const planSteps = (input: RolloutInput, { gated }: Pick<RolloutPlan, 'gated'>): 
   const batchSize = gated ? batch : Math.max(1, includedPlans.length);
   const totals = totalsOf(planBatches(input, includedPlans, batchSize));
   const plans = totals.steps.map((step) => step.plan);
+  const leadingStep = totals.steps.find(({ role }) => role === 'leader');
   return {
     ...request,
     ...totals,
@@ -221,7 +222,12 @@ const planSteps = (input: RolloutInput, { gated }: Pick<RolloutPlan, 'gated'>): 
       plans.length > 1 && { confirmationText: plural(plans.length, 'node') }),
     gated,
     leftOut,
-    why: interrupts ? orderSummary(totals.steps.map(({ role }) => role)) : '',
+    why: interrupts
+      ? orderSummary(
+          totals.steps.map(({ role }) => role),
+          leadingStep && roleLabel(cluster.topology, leadingStep),
+        )
+      : '',
     quorum: worstQuorumForecasts(plans, includedPlans, interrupts),
     // Without gates, the last step was planned with all the others down, so its forecast covers them.
     users: gated ? totals.users : (plans.at(-1)?.users ?? []),

@@ -9,6 +9,7 @@ import { rolloutOfAction, singlePlanOf } from '../../model/actions/rollouts.ts';
 import type { Rollout, RolloutPlan } from '../../model/rollout.ts';
 import { recordHeader } from '../audit/records.ts';
 import type { Audit } from '../audit-file/audit.ts';
+import { displayedRolloutVerb } from '../plan/rollout-text.ts';
 import type { ExecuteOptions, Runner } from '../run/run.ts';
 import { dueFixStep } from './fix.ts';
 import { createScheduler, type Scheduler, type SchedulerOptions } from './schedule.ts';
@@ -36,6 +37,7 @@ export const createRollouts = (options: RolloutsOptions) => {
     const auditFields = () => ({
       ...recordHeader(id, options.clusterName, clock.now(), request.reason),
       verb: plan.verb,
+      ...(displayedRolloutVerb(plan) !== plan.verb && { displayedVerb: displayedRolloutVerb(plan) }),
       ...(plan.customCommand && { customCommand: plan.customCommand.name }),
       target: plan.name,
       targets: plan.steps.map((step) => targetName(step.plan.target)),

@@ -15,12 +15,13 @@ import { formatAge } from '../../model/text/durations.ts';
 import { awaitFacts, IDLE } from '../outcome/await-facts.ts';
 import { requestCostText } from '../outcome/request-cost.ts';
 import { awaitsRequests } from '../outcome/requests.ts';
+import { stopsNoRunningUnit } from '../plan/conflicts.ts';
 import { RECOVERING, stepLabel } from '../plan/rollout-text.ts';
 import type { ExecuteOptions, Runner } from '../run/run.ts';
 import type { RunnerOptions } from '../run/runner-options.ts';
 import { dueFixStep, fixBaseline, hasOutageEnded, isRecovering } from './fix.ts';
 import { type Baseline, baselineOf, unrepairedObjection, whyGateIsClosed } from './health-gate.ts';
-import { inRolloutOrder, roleOf, stopsNoRunningUnit } from './order.ts';
+import { inRolloutOrder, roleOf } from './order.ts';
 import { doneSummary, notFixedText, skippedStepsText, stoppedSummary } from './summary.ts';
 
 /** After its last step, a fix waits this long for the health checks to follow, unless it sees something recover. */

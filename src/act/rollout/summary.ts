@@ -9,7 +9,7 @@ import type { Rollout, RolloutStep } from '../../model/rollout.ts';
 import { formatTook } from '../../model/text/durations.ts';
 import { plural, shortList } from '../../model/text/phrases.ts';
 import { worsenedRequestsText } from '../outcome/requests.ts';
-import { stepLabel } from '../plan/rollout-text.ts';
+import { roleLabel, stepLabel } from '../plan/rollout-text.ts';
 import { fixStepObstacle, ignoredCauses } from './fix.ts';
 
 const MAX_LISTED_NAMES = 4;
@@ -24,7 +24,8 @@ const labelledList = (label: string, names: readonly string[]): readonly string[
 const stepName = ({ plan }: Rollout, step: RolloutStep, cluster: Cluster): string => {
   const skipReason =
     plan.verb === 'fix' && step.state === 'waiting' ? fixStepObstacle(cluster, step.plan) : undefined;
-  const note = skipReason ?? (step.role === 'leader' && !isAdHoc(plan.customCommand) ? 'leader' : undefined);
+  const isLeader = step.role === 'leader' && !isAdHoc(plan.customCommand);
+  const note = skipReason ?? (isLeader ? roleLabel(cluster.topology, step) : undefined);
   return `${stepLabel(plan, step.plan.target)}${note === undefined ? '' : ` (${note})`}`;
 };
 
@@ -61,8 +62,10 @@ const shortfalls = (rollout: Rollout, cluster: Cluster): readonly string[] => {
 /** Returns "aborted; done node02; not started node03" for the reason "aborted". */
 export const stoppedSummary = (reason: string, rollout: Rollout, cluster: Cluster): string => {
   const names = doneSteps(rollout).map((step) => stepName(rollout, step, cluster));
-  const [doneText = 'none done'] = labelledList('done', names);
-  return [reason, doneText, ...shortfalls(rollout, cluster)].join('; ');
+  // The result of a failed step says more than "none done", and must fit in the result bar.
+  const isUntouched = names.length === 0 && unsuccessfulResults(rollout).length === 0;
+  const doneTexts = isUntouched ? ['none done'] : labelledList('done', names);
+  return [reason, ...doneTexts, ...shortfalls(rollout, cluster)].join('; ');
 };
 
 /** Returns "3 of 3 done in 0:40", or "2 steps done in 0:40; nothing is down" for a fix. */

@@ -1,7 +1,7 @@
 /** Explains why a systemctl command failed, from its error output, and suggests a remedy. Pure. */
 
 import type { Plan } from '../../model/action.ts';
-import { withRemedy } from '../../model/actions/action-name.ts';
+import { unitLabel, withRemedy } from '../../model/actions/action-name.ts';
 import { isSudoRefusal, NEEDS_TTY, requirettyAdvice, sudoRuleAdvice } from '../../model/actions/sudo.ts';
 import { plural } from '../../model/text/phrases.ts';
 import { sanitiseMessage } from '../../model/text/sanitise.ts';
@@ -35,7 +35,7 @@ const REMEDIES: readonly (readonly [errorPattern: RegExp, remedy: (unit: UnitNam
     [/attempted too often/u, (unit) => `systemctl reset-failed ${unit} first, which docs/rights.md allows`],
     [
       /^(?:Job for .* failed|A dependency job for .* failed)/u,
-      (unit) => `read its log: journalctl -u ${unit}`,
+      (unit) => `read the log of ${unitLabel(unit)}`,
     ],
   ];
 
@@ -47,7 +47,7 @@ const mentionedUnit = (plan: Plan, line: string): UnitName =>
 const ADVICE = /^See /u;
 
 /**
- * Returns a text such as `exit 1: Job for iam.service failed. – read its log: journalctl -u iam.service`.
+ * Returns a text such as `exit 1: Job for iam.service failed. – read the log of iam`.
  * `systemctlPath` is the location of systemctl on the node, which a suggested sudo rule needs.
  */
 export const failureSummary = (

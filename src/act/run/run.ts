@@ -6,7 +6,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { Action, Plan, RolloutPart } from '../../model/action.ts';
-import { actionName, targetName } from '../../model/actions/action-name.ts';
+import { actionName, displayedVerb, targetName } from '../../model/actions/action-name.ts';
 import { type CommandOutput, isAdHoc } from '../../model/actions/custom-command.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { pick } from '../../model/collections.ts';
@@ -218,6 +218,7 @@ export const createRunner = (options: RunnerOptions) => {
   const auditFields = ({ action: { id, plan }, request: { reason, part } }: Execution) => ({
     ...recordHeader(id, inventory.cluster, clock.now(), reason),
     verb: plan.verb,
+    ...(displayedVerb(plan) !== plan.verb && { displayedVerb: displayedVerb(plan) }),
     ...(plan.customCommand && { customCommand: plan.customCommand.name }),
     target: targetName(plan.target),
     node: plan.target.node,

@@ -3,7 +3,7 @@
  */
 
 import { chooseVerb } from '../../act/plan/choose-verb.ts';
-import { concurrentActionsSentence, riskTexts } from '../../act/plan/risk.ts';
+import { concurrentActionsSentence, riskSentence } from '../../act/plan/risk.ts';
 import type { App } from '../../app/app.ts';
 import { shouldCheckRights } from '../../app/polling.ts';
 import { isLagUndecided } from '../../diagnose/health/replication.ts';
@@ -20,6 +20,7 @@ import { hasEnoughResults } from '../../model/topology/check-schedule.ts';
 import { peerPortOf } from '../../model/topology/replication.ts';
 import type { AppState } from '../../state/state.ts';
 import { planEntries } from '../../views/confirm/confirm-entries.ts';
+import { optionalEntry } from '../../views/confirm/entry.ts';
 import { type CommandContext, exitCode } from '../command.ts';
 import { firstDataMs, isFirstPollComplete, untilState } from '../live.ts';
 import { lineWriter } from '../print.ts';
@@ -149,9 +150,6 @@ const withConcurrentActions = (message: string, plan: RolloutPlan, nowMs: number
   return sentence === '' ? message : `${sentence}; ${message}`;
 };
 
-const riskPrefix = ({ risk }: RolloutPlan): string =>
-  risk === undefined ? '' : `${riskTexts(risk).sentence} `;
-
 /** Starts the app, shows the plan, asks, runs the action and tracks it. Resolves with the exit code. */
 export const planAndRun = async (
   app: App,
@@ -187,8 +185,10 @@ export const planAndRun = async (
   if (missingData !== undefined)
     return giveUp('no-data', exitCode.unknown, `no answer in time from ${missingData}`);
   const plan = app.plan(planRequest);
-  const verbChange = why === undefined ? [] : [{ label: requestedVerb, text: `as a ${verb}: ${why}` }];
-  const entries = [...verbChange, ...planEntries({ plan }, app.store.getState(), 'full')];
+  const verbChange = optionalEntry('note', why && `The ${requestedVerb} runs as a ${verb}: ${why}.`);
+  // The last line has the refusals.
+  const refusalCount = plan.refusals.length;
+  const entries = [...verbChange, ...planEntries({ plan }, app.store.getState(), 'full').slice(refusalCount)];
   write(writer.plan(plan, entries, clock.now()));
   if (plan.refusals.length > 0) return giveUp('refused', exitCode.refused, plan.refusals.join('; '));
   if (actionRequest.isDryRun) {
@@ -214,7 +214,7 @@ export const planAndRun = async (
     const isConfirmed = await promptConfirmation(
       context,
       plan.confirmationText,
-      riskPrefix(plan),
+      riskSentence(plan),
       config.ui.banner,
     );
     if (stopped.aborted) return giveUp('stopped', exitCode.noPermission, 'stopped before the confirmation');

@@ -11,6 +11,8 @@ import type { Verb } from '../../model/actions/verbs.ts';
 import { pick } from '../../model/collections.ts';
 import type { PlannedStep, RolloutPlan } from '../../model/rollout.ts';
 import { formatClock, formatElapsed } from '../../model/text/durations.ts';
+import type { Entry } from '../../views/confirm/entry.ts';
+import { asSentences, markerSymbol } from '../../views/confirm/sentences.ts';
 import { jsonLine, printedLine } from '../print.ts';
 
 /**
@@ -31,12 +33,9 @@ export type ActionCommandResult = {
   readonly actions: readonly Action[];
 };
 
-/** One line of the plan. Of several lines of the same kind only the first has a label. */
-type PlanEntry = { readonly label: string; readonly text: string };
-
 export type ActionWriter = {
   /** `entries` are the human-readable lines of the plan. The JSON writer ignores them. */
-  readonly plan: (plan: RolloutPlan, entries: readonly PlanEntry[], atMs: number) => string;
+  readonly plan: (plan: RolloutPlan, entries: readonly Entry[], atMs: number) => string;
   readonly change: (action: Action, atMs: number) => string;
   /** Formats a line that says which condition a rollout waits for before it continues. */
   readonly waits: (message: string, atMs: number) => string;
@@ -53,7 +52,6 @@ export type ActionWriterOptions = {
   readonly ascii: boolean;
 };
 
-const LABEL_WIDTH = 'also restarts'.length;
 const PHASE_WIDTH = 'not-healthy'.length;
 
 const actionState = ({ phase, outcome }: Action): ActionPhase | ActionOutcome => outcome ?? phase;
@@ -67,20 +65,20 @@ export const textWriter = (options: ActionWriterOptions): ActionWriter => {
   const { verb, title, targets, ascii } = options;
   const width = Math.max(...targets.map((target) => targetName(target).length));
   const line = (text: string): string => printedLine(text, ascii);
+  const entryLine = ({ text, marker = 'none', indent = 0 }: Entry): string =>
+    `  ${markerSymbol(marker, ascii ? '+' : '✓').padEnd(2 + indent)}${line(text)}`;
   const row = (atMs: number, target: string, phase: string, detail: string): string => {
     const time = formatClock(atMs, utcOffsetMinutes(atMs));
     return line(`${time}  ${target.padEnd(width)}  ${phase.padEnd(PHASE_WIDTH)}  ${detail}`);
   };
   return {
-    plan: (plan, entries) =>
-      [
-        line(rolloutTitle(plan)),
-        ...entries.map(({ label, text }) => `  ${label.padEnd(LABEL_WIDTH)}  ${line(text)}`),
-      ].join(''),
+    plan: (plan, entries) => [line(rolloutTitle(plan)), ...asSentences(entries).map(entryLine)].join(''),
     change: (action, atMs) => row(atMs, targetName(action.plan.target), actionState(action), action.message),
     waits: (message, atMs) => row(atMs, '-', 'waiting', message),
     end: ({ outcome, message, afterMs }) => {
-      const elapsedText = afterMs === undefined ? '' : ` after ${formatElapsed(afterMs)}`;
+      // The message of a success has its duration.
+      const isTimed = afterMs !== undefined && outcome !== 'succeeded';
+      const elapsedText = isTimed ? ` after ${formatElapsed(afterMs)}` : '';
       return line(`${outcome}${elapsedText}: ${verb} ${title}: ${message}`);
     },
   };

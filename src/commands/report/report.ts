@@ -59,13 +59,21 @@ const readIncidents = async (recording: Recording, sinceMs: number) => {
   return { incidents, actions };
 };
 
+/** Only a web page has pictures. In Markdown they would take more lines than all of the text. */
+const isWebPage = (out: string | undefined): boolean => out?.endsWith('.html') === true;
+
 /** Adds the evidence of the worst moment, and pictures of the console at the start, that moment and the recovery. */
-const illustrate = async (incident: Incident, recording: Recording): Promise<IncidentReport> => {
-  const { screenOf } = await import('./screen.ts');
+const illustrate = async (
+  incident: Incident,
+  recording: Recording,
+  hasPictures: boolean,
+): Promise<IncidentReport> => {
   const { worst, fromMs, healthyMs } = incident;
   const worstMs = Math.max(worst.fromMs, Math.min(worst.fromMs + CLUES_MS, worst.toMs - 1));
   const pictureAt = async (atMs: number | undefined, caption: string): Promise<IncidentReport['screens']> => {
-    const moment = atMs === undefined ? undefined : await recording.at(atMs);
+    if (!hasPictures || atMs === undefined) return [];
+    const { screenOf } = await import('./screen.ts');
+    const moment = await recording.at(atMs);
     return moment ? [{ atMs: moment.nowMs, caption, screen: screenOf(moment) }] : [];
   };
   const cluster = (await recording.at(worstMs))?.cluster;
@@ -163,7 +171,7 @@ const openSources = async (sinceMs: number, context: CommandContext): Promise<So
 const incidentReports = async (
   { config, liveConfig, recording }: Sources,
   sinceMs: number,
-  context: CommandContext,
+  context: CommandContext<typeof flags>,
 ): Promise<readonly IncidentReport[]> => {
   if (recording === undefined) return [];
   const { incidents, actions: recordedActions } = await readIncidents(recording, sinceMs);
@@ -176,7 +184,9 @@ const incidentReports = async (
   ]);
   const reports: IncidentReport[] = [];
   for (const incident of incidents)
-    reports.push(await illustrate(withOperatorActions(incident, actions), recording));
+    reports.push(
+      await illustrate(withOperatorActions(incident, actions), recording, isWebPage(context.flags.out)),
+    );
   for (const problem of recording.problems) context.stderr.write(`plasmatop: ${problem}\n`);
   return reports;
 };
@@ -199,7 +209,7 @@ const report = async (context: CommandContext<typeof flags>): Promise<number> =>
   const title = `Incident report of ${recording?.cluster ?? config?.inventory.cluster}, ${formatDateTime(firstMs, zone)}`;
   const blocks = reportBlocks(title, reports, zone, unrecorded);
   const { out } = context.flags;
-  const text = out?.endsWith('.html') ? toHtml(title, blocks) : toMarkdown(blocks);
+  const text = isWebPage(out) ? toHtml(title, blocks) : toMarkdown(blocks);
   if (out === undefined) context.stdout.write(text);
   else {
     await save(resolve(cwd, out), text);

@@ -61,7 +61,7 @@ export const disk: Detector = {
         covers,
         reason,
         // A restart frees no space, and the service may fail to start on a full disk.
-        advice: ({ nodes }) => `${diskObstacle(reason)?.remedy}: ${nodes}`,
+        advice: ({ nodes }) => `${diskObstacle(reason)?.remedy} on ${nodes}`,
       };
       if (first.blamesInstances) return baseDetection;
       return {
@@ -100,7 +100,7 @@ export const nearlyFullDisk: Detector = singleDetector(
       why: `${mount} is nearly full`,
       summary: ({ place }) => `${mount} is nearly full on ${place}.${moreText}`,
       impact: `Writes there fail when no space is left.${usage ? ` On ${node}, ${usage}.` : ''}`,
-      advice: ({ nodes }) => `free space in ${mount} on ${nodes}`,
+      advice: ({ nodes }) => `free up space in ${mount} on ${nodes}`,
     };
   },
 );

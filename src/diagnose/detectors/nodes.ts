@@ -118,7 +118,7 @@ const commonShortage = (
 const SHORTAGE_TEXTS: Readonly<Record<ScarceResource, Partial<Detection>>> = {
   memory: {
     why: hostFaultText({ kind: 'memory' }),
-    advice: ({ nodes }) => `free memory on ${nodes} (ps aux --sort -rss)`,
+    advice: ({ nodes }) => `free up memory on ${nodes} (ps aux --sort -rss)`,
     adviceReason: 'a lack of memory delays all answers',
   },
   cpu: {

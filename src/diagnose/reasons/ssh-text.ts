@@ -21,7 +21,7 @@ const TEXTS: Readonly<Record<SshFailureKind, string>> = {
   timeout: 'no answer',
   unreachable: 'no route',
   dns: 'its name does not resolve',
-  config: 'ssh_config is wrong',
+  config: 'a setting prevents it',
   busy: 'too many connections',
   closed: 'connection closed',
   'no-client': 'ssh is not installed on this host',
@@ -30,8 +30,8 @@ const TEXTS: Readonly<Record<SshFailureKind, string>> = {
 };
 
 /** "login refused at the jump host". */
-export const sshFailureText = ({ kind, isGoingDown, atJump }: SshFailure): string =>
-  `${isGoingDown ? 'it is about to shut down' : TEXTS[kind]}${atJump ? ' at the jump host' : ''}`;
+export const sshFailureText = ({ kind, summary, isGoingDown, atJump }: SshFailure): string =>
+  `${isGoingDown ? 'it is about to shut down' : (summary ?? TEXTS[kind])}${atJump ? ' at the jump host' : ''}`;
 
 export const sshFailures = (nodes: readonly NodeState[]) =>
   nodes.flatMap(({ name, connection }) => {

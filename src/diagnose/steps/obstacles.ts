@@ -69,8 +69,8 @@ const memoryRemedy = ({ unit, memory }: UnitFacts): string => {
   // Before systemd 255, nothing shows whether the unit's limit or the node's memory was used up.
   const isAmbiguous = memory?.limit !== undefined && memory.peak === undefined;
   return isAmbiguous
-    ? 'raise MemoryMax=, or free memory on its node'
-    : 'free memory on its node (ps aux --sort -rss)';
+    ? 'raise MemoryMax=, or free up memory on its node'
+    : 'free up memory on its node (ps aux --sort -rss)';
 };
 
 /** A container lasts only as long as its first process. */
@@ -86,10 +86,10 @@ const CONTAINER_ENDS = {
 } satisfies Record<string, Obstacle>;
 
 const DISK_REMEDIES: Readonly<Record<DiskFault['kind'], (mount: string) => string>> = {
-  full: (mount) => `free space on ${mount}`,
-  'no-inodes': (mount) => `delete small files on ${mount}`,
+  full: (mount) => `free up space in ${mount}`,
+  'no-inodes': (mount) => `delete small files in ${mount}`,
   'read-only': (mount) => `make ${mount} writable (dmesg, fsck)`,
-  filling: (mount) => `free space on ${mount}`,
+  filling: (mount) => `free up space in ${mount}`,
 };
 
 const obstacleOfDisk = (fault: DiskFault): Obstacle => ({

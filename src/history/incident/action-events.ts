@@ -30,7 +30,7 @@ const stateOf = (
   if (end !== undefined) return { verdict: end.outcome === 'done' ? 'ok' : 'degraded', result: end.outcome };
   if (isManual) return { verdict: 'unknown', result: '' };
   return isRunning
-    ? { verdict: 'starting', result: 'runs' }
+    ? { verdict: 'starting', result: 'running' }
     : { verdict: 'unknown', result: 'no result was recorded' };
 };
 
@@ -39,11 +39,10 @@ const stateOf = (
  * action is still running, or nobody recorded its end.
  */
 export const operatorActionEvent = (action: OperatorAction, isRunning: boolean): OperatorActionEvent => {
-  const { atMs, operator, description, targets, end } = action;
+  const { atMs, operator, targets, end } = action;
   const { verdict, result } = stateOf(action, isRunning);
   const summary = [result, operator && `by ${operator}`].filter(Boolean).join(', ');
-  const details = [targets.length > 1 && description, end?.detail !== result && end?.detail].filter(Boolean);
-  const reason = [summary, ...details].join(': ');
+  const reason = end === undefined || end.detail === result ? summary : `${summary}: ${end.detail}`;
   return { seq: atMs, atMs, subject: subjectOf(targets), from: undefined, to: verdict, reason, action };
 };
 

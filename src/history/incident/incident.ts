@@ -185,6 +185,30 @@ export const actionWindow = ({ faults, fromMs, toMs, healthyMs, isOpen }: Incide
   toMs: isOpen ? Number.POSITIVE_INFINITY : (healthyMs ?? toMs) + SPREAD_MS,
 });
 
+const ROUTINE_VERBS: readonly string[] = ['restart', 'reload', 'reboot'];
+/** Rates of errors take this long to settle after an action has ended. */
+const SETTLE_MS = 30_000;
+
+/**
+ * Returns the successful restart, reload or reboot during which the problem began and ended; undefined for a real
+ * incident. An action that began after the first fault is a repair.
+ */
+export const plannedActionOf = ({
+  actions,
+  faults,
+  fromMs,
+  healthyMs,
+}: Incident): OperatorAction | undefined => {
+  if (healthyMs === undefined || faults.some(({ isOlder }) => isOlder)) return undefined;
+  const firstMs = Math.min(fromMs, ...faults.map((fault) => fault.fromMs));
+  const [action, ...otherActions] = actions.filter(({ partOf }) => partOf === undefined);
+  if (action?.end?.outcome !== 'done' || otherActions.some(({ verb }) => !ROUTINE_VERBS.includes(verb)))
+    return undefined;
+  const isWithin =
+    action.atMs <= firstMs && firstMs <= action.end.atMs && healthyMs <= action.end.atMs + SETTLE_MS;
+  return isWithin && ROUTINE_VERBS.includes(action.verb) ? action : undefined;
+};
+
 /** Adds those of the actions that ran during the incident, and removes their own commands from its changes. */
 export const withOperatorActions = (incident: Incident, candidates: readonly OperatorAction[]): Incident => {
   const { fromMs, toMs } = actionWindow(incident);

@@ -3,10 +3,17 @@
  * the actions and rollouts of a console or a recording, and the sudo logs of the nodes. Pure.
  */
 
-import { type AuditEntry, personOf } from '../../act/audit/records.ts';
+import { type AuditEntry, displayedVerbOf, personOf } from '../../act/audit/records.ts';
+import { displayedRolloutVerb } from '../../act/plan/rollout-text.ts';
 import type { LoggedSudoCommand } from '../../logs/sudo-commands.ts';
 import type { Action } from '../../model/action.ts';
-import { targetName, unitLabel, verbPhrase, withoutRemedy } from '../../model/actions/action-name.ts';
+import {
+  displayedVerb,
+  targetName,
+  unitLabel,
+  verbPhrase,
+  withoutRemedy,
+} from '../../model/actions/action-name.ts';
 import { singlePlanOf } from '../../model/actions/rollouts.ts';
 import { isVerb } from '../../model/actions/verbs.ts';
 import type { NodeName } from '../../model/inventory.ts';
@@ -68,7 +75,7 @@ const fromAudit = (entry: AuditEntry): OperatorAction => ({
   id: entry.id,
   atMs: entry.atMs,
   operator: personOf(entry.user),
-  ...describe(entry.customCommand ?? entry.verb, entry.target, entry.targets),
+  ...describe(entry.customCommand ?? displayedVerbOf(entry), entry.target, entry.targets),
   reason: entry.reason,
   partOf: entry.rollout,
   end: endOf(entry.end?.atMs, entry.end?.outcome, entry.end?.message),
@@ -78,7 +85,7 @@ const fromAction = ({ plan, ...action }: Action): OperatorAction => ({
   id: action.id,
   atMs: action.startedAtMs,
   operator: action.from ?? '',
-  ...describe(plan.customCommand?.name ?? plan.verb, targetName(plan.target)),
+  ...describe(plan.customCommand?.name ?? displayedVerb(plan), targetName(plan.target)),
   partOf: action.part?.rollout,
   end: endOf(action.endedAtMs, action.outcome, action.message),
 });
@@ -88,7 +95,7 @@ const fromRollout = ({ plan, ...rollout }: Rollout): OperatorAction => ({
   atMs: rollout.startedAtMs,
   operator: '',
   ...describe(
-    plan.customCommand?.name ?? plan.verb,
+    plan.customCommand?.name ?? displayedRolloutVerb(plan),
     plan.name,
     plan.steps.map((step) => targetName(step.plan.target)),
   ),

@@ -70,7 +70,7 @@ export const unitsSummary = (topology: Topology, units: readonly UnitName[]): st
 export const pendingJobText = ({ unit, id, type, state }: PendingJob): string =>
   [`${type ?? 'job'} of ${unitLabel(unit)}`, `job ${id}`, ...(state === undefined ? [] : [state])].join(', ');
 
-/** "exit 1: Job for iam.service failed. – read its log: journalctl -u iam.service" */
+/** "exit 1: Job for iam.service failed. – read the log of iam" */
 export const withRemedy = (fault: string, remedy = ''): string =>
   remedy === '' ? fault : `${fault} – ${remedy}`;
 

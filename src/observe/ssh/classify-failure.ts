@@ -10,6 +10,7 @@ type Rule = {
   /** Tested on each line; the last line that matches becomes the detail. */
   readonly pattern: RegExp;
   readonly remedy: string;
+  readonly summary?: string;
   readonly isGoingDown?: true;
 };
 
@@ -46,6 +47,13 @@ export const TINYSSH: SshFailure = {
   remedy: 'run OpenSSH on the node',
 };
 
+/** The failure, without its detail, if the control socket of ssh cannot be created on this host. */
+export const NO_SOCKET = {
+  kind: 'config',
+  summary: 'this host has no place for the ssh sockets',
+  remedy: 'set TMPDIR or XDG_RUNTIME_DIR to a short directory that you may write to',
+} as const;
+
 /** The first rule that matches any line wins, so the more specific rules come first. */
 const RULES: readonly Rule[] = [
   {
@@ -57,12 +65,18 @@ const RULES: readonly Rule[] = [
   {
     kind: 'config',
     pattern:
-      /Bad configuration option|bad configuration options|Bad owner or permissions|Can't open user config file|no argument after keyword|extra arguments at end|^command-line.*line \d|(?:unknown|illegal|invalid) option|ControlPath too long|too long for Unix domain socket|unix_listener:|muxserver_listen|jumphost loop/u,
+      /Bad configuration option|bad configuration options|Bad owner or permissions|Can't open user config file|no argument after keyword|extra arguments at end|^command-line.*line \d|(?:unknown|illegal|invalid) option|jumphost loop/u,
+    summary: 'ssh rejects its configuration',
     remedy:
       'correct ssh_config or the ssh section of the configuration; `ssh -G NODE` shows the effective settings',
   },
   {
+    ...NO_SOCKET,
+    pattern: /ControlPath too long|too long for Unix domain socket|unix_listener:|muxserver_listen/u,
+  },
+  {
     kind: 'config',
+    summary: 'the handshake fails',
     pattern:
       /Unable to negotiate with|no matching .{1,100} found|banner line contains invalid|No SSH version received|invalid format|Bad remote protocol|Protocol major versions differ/u,
     remedy: 'check that the port is an SSH server and that it shares an algorithm with this client',
@@ -190,13 +204,13 @@ export const classifyConnection = (stderr: string): SshFailure => {
     (line) => !/^(?:kex_exchange_identification|Connection closed by)/u.test(line),
   );
   const isDenied = lastError?.includes('Permission denied (') === true;
-  for (const { kind, pattern, remedy, isGoingDown } of RULES) {
+  for (const { kind, pattern, remedy, summary, isGoingDown } of RULES) {
     if (isDenied && !['agent', 'interactive-auth', 'auth'].includes(kind)) continue;
     const detail = lines.findLast((line) => pattern.test(line));
     if (detail === undefined) continue;
     return isAtJump(lines, detail)
       ? { kind, detail, remedy: kind === 'interactive-auth' ? remedy : JUMP_REMEDY, atJump: true }
-      : { kind, detail, remedy, ...(isGoingDown && { isGoingDown }) };
+      : { kind, detail, remedy, ...(summary && { summary }), ...(isGoingDown && { isGoingDown }) };
   }
   // The node's last message before it closes the connection is the reason.
   const errorLines = lines.filter((line) => !/^(?:Connection closed by|Disconnected from) /u.test(line));

@@ -115,6 +115,7 @@ kill "$PPID"
 
 const NO_ASKPASS: SshFailure = {
   kind: 'config',
+  summary: 'this host has no usable temporary directory',
   detail: 'the script that keeps a ProxyCommand from sending empty passwords cannot run',
   remedy: 'set TMPDIR to a directory that you may write to, and that is not mounted noexec',
 };

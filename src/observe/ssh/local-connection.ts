@@ -29,6 +29,7 @@ const shellArgv = (line: string): readonly string[] => [
 
 const noShell = (reason: string): SshFailure => ({
   kind: 'config',
+  summary: 'no shell starts on this host',
   detail: `sh did not start: ${reason}`,
   remedy: 'check PATH, and the limits of this account',
 });

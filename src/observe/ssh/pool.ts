@@ -11,6 +11,7 @@ import type { SshFailure, SshState } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { SMALL_CLUSTER_NODES } from '../../model/topology/check-schedule.ts';
 import type { SshDestination, SshEndpoint } from './argv.ts';
+import { NO_SOCKET } from './classify-failure.ts';
 import { isIndirect, isOldClient } from './effective-config.ts';
 import { createJumps } from './jump-hosts.ts';
 import { createLocalConnection, type LocalConnection } from './local-connection.ts';
@@ -109,11 +110,7 @@ export type SshPool = {
   readonly close: () => Promise<void>;
 };
 
-const noSocket = (detail: string): SshFailure => ({
-  kind: 'config',
-  detail,
-  remedy: 'set TMPDIR or XDG_RUNTIME_DIR to a short directory that you may write to',
-});
+const noSocket = (detail: string): SshFailure => ({ ...NO_SOCKET, detail });
 
 /** Creates one connection per node. Nothing connects before the first command or the preflight. */
 export const createSshPool = ({ nodes, ssh, runtimeDir, clock, onState }: SshPoolOptions): SshPool => {

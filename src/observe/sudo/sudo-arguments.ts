@@ -5,7 +5,8 @@
 import { SYSTEM_FOLDER } from '../../model/text/random-tokens.ts';
 import { isPlainPath } from '../software/unit-files.ts';
 
-const MANAGERS = /^(?:systemctl|apt(?:-get|-mark|itude)?|dpkg|dnf|yum|rpm|zypper|snap|nixos-rebuild)$/u;
+const MANAGERS =
+  /^(?:systemctl|apt(?:-get|-mark|itude)?|dpkg|dnf|yum|rpm|zypper|snap|nixos-rebuild|supervisorctl|docker|podman)$/u;
 const KILLERS = /^(?:p?kill|killall)$/u;
 const NETWORK_TOOLS = /^(?:nft|ip6?tables[\w-]*|ufw|firewall-cmd|ip|tc)$/u;
 
@@ -14,6 +15,12 @@ const NAMING_VERB =
   /^(?:(?:try-)?(?:reload-or-)?restart|start|stop|reload|kill|freeze|thaw|reset-failed|isolate|(?:en|dis)able|(?:un)?mask|edit|revert|(?:re)?install|remove|purge|(?:up|down)grade|update|refresh|(?:un)?hold)$/u;
 const OTHER_VERB =
   /^(?:status|show|cat|is-[a-z]{1,12}|list-[a-z-]{1,16}|daemon-re(?:load|exec)|force-reload|reboot|soft-reboot|kexec|poweroff|halt|suspend|hibernate|rescue|emergency|default|(?:dist|full)-upgrade|autoremove|switch|boot|test)$/u;
+/**
+ * Subcommands of any program, as in `nginx -s quit`. They are listed, instead of being recognised by their position,
+ * because the first argument of an unknown program may be a password.
+ */
+const SUBCOMMAND =
+  /^(?:(?:un)?pause|resume|shutdown|quit|graceful(?:-stop)?|(?:un)?drain|promote|demote|failover|switchover|(?:un)?standby|(?:un)?ban|move|migrate|rollback|restore|reinit|reset|(?:stop|start)_app|flush(?:all|db)?|delete|drop|destroy|rm|prune|cleanup|compose|up|down|apply|deploy|scale|renew|rotate|config|set)$/iu;
 /** None of these takes a secret as its value. */
 const OPTION = /^(?:--|-[iqrsyPU]|--(?:now|no-block|force|runtime|yes|purge|rollback))$/u;
 const SIGNAL = /^(?:-?\d{1,7}|-?(?:SIG)?(?:HUP|INT|QUIT|ABRT|KILL|SEGV|TERM|STOP|CONT|USR[12]))$/u;
@@ -24,9 +31,11 @@ const PORT_OR_ADDRESS = /^(?:\d{1,5}(?:\/(?:tcp|udp))?|\d{1,3}(?:\.\d{1,3}){3}(?
 const NAME = /^\w[\w.@*+-]{0,99}$/u;
 
 const allowlistFor = (program: string): readonly RegExp[] => {
-  if (MANAGERS.test(program) || program === 'service') return [NAMING_VERB, OTHER_VERB, OPTION];
+  if (MANAGERS.test(program) || program === 'service') return [NAMING_VERB, OTHER_VERB, SUBCOMMAND, OPTION];
   if (KILLERS.test(program)) return [SIGNAL, OPTION];
-  return NETWORK_TOOLS.test(program) ? [NAMING_VERB, NETWORK_KEYWORD, PORT_OR_ADDRESS] : [];
+  return NETWORK_TOOLS.test(program)
+    ? [NAMING_VERB, NETWORK_KEYWORD, PORT_OR_ADDRESS]
+    : [NAMING_VERB, SUBCOMMAND];
 };
 
 /** Replaces each run of unsafe arguments with an ellipsis: "ip link set … down". `program` has no path. */

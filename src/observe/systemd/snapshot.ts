@@ -46,6 +46,11 @@ const TRUNCATED_REMEDY =
 const NO_SYSTEMD = 'systemctl did not answer';
 const NO_SYSTEMD_REMEDY =
   'the node must run systemd and let this user call systemctl: try `ssh NODE systemctl show`';
+/** The message of share/plasmatop-read-only. A shell that cannot execute a program has the same exit code. */
+const FILTER_MESSAGE = 'only read-only commands are allowed';
+const NOT_RUN = { kind: 'config', summary: 'it does not run the commands' } as const;
+const NOT_EXECUTED_REMEDY =
+  'check its memory and its limits on processes, and whether the key has a forced command';
 const REFUSED_REMEDY =
   'the forced command of this key is older than this console: update plasmatop-read-only (docs/security.md)';
 
@@ -182,9 +187,12 @@ const rejectionFailure = async (shell: NodeShell, result: RunResult & { ok: true
   }
   const detail = withLastError(problem, result.stderr);
   if (problem === NO_SYSTEMD) return systemctlFailure(shell, detail);
-  if (result.exitCode === EXIT_REFUSED) return { kind: 'config', detail, remedy: REFUSED_REMEDY } as const;
+  if (result.exitCode === EXIT_REFUSED) {
+    const remedy = result.stderr.includes(FILTER_MESSAGE) ? REFUSED_REMEDY : NOT_EXECUTED_REMEDY;
+    return { ...NOT_RUN, detail, remedy };
+  }
   const message = unexpectedOutputFailure(`${result.stdout}\n${result.stderr}`);
-  return message ?? ({ kind: 'config', detail, remedy: NO_SYSTEMD_REMEDY } as const);
+  return message ?? { ...NOT_RUN, detail, remedy: NO_SYSTEMD_REMEDY };
 };
 
 /** Reads the state of triggers that no earlier snapshot has named. Without an answer, they count as active. */

@@ -1,7 +1,7 @@
 /** The page of a rollout: its commands and log if it is a single action, and otherwise the state of each step. */
 
 import { Spacer } from 'ink';
-import { stepLabel } from '../../act/plan/rollout-text.ts';
+import { roleLabel, stepLabel } from '../../act/plan/rollout-text.ts';
 import { useAppState } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { runLog } from '../../logs/runs.ts';
@@ -49,12 +49,10 @@ const RunLog = ({ action }: { readonly action: Action }) => {
 const ActionDetails = ({ action }: { readonly action: Action }) => {
   const state = useAppState();
   const isUnsent = action.isUnsent === true || action.phase === 'waiting';
-  const [firstCommand, ...laterCommands] = action.plan.commandLines;
   return (
     <>
-      <Field label={isUnsent ? 'not sent' : 'ran'}>{firstCommand}</Field>
-      {laterCommands.map((command) => (
-        <Field key={command} label="then">
+      {action.plan.commandLines.map((command) => (
+        <Field key={command} label={isUnsent ? 'not sent' : 'ran'}>
           {command}
         </Field>
       ))}
@@ -69,15 +67,15 @@ const ActionDetails = ({ action }: { readonly action: Action }) => {
 
 const LABEL_MAX_COLUMNS = 26;
 
-const WAITING_STEP_LABELS: Readonly<Record<StepRole, string>> = {
-  down: 'down',
-  alone: 'isolated leader',
-  follower: 'follower',
-  leader: 'leader, so it follows the others',
-  plain: '',
-  'jump-host': 'jump host, so it follows the others',
-  'console-host': 'this host, so it is last',
+/** Explains why a step with one of these roles has to wait. */
+const WAIT_REASONS: Partial<Record<StepRole, string>> = {
+  leader: ', so it follows the others',
+  'jump-host': ', so it follows the others',
+  'console-host': ', so it is last',
 };
+
+const waitingText = ({ topology }: AppState, step: RolloutStep): string =>
+  step.role === 'plain' ? 'waiting' : `${roleLabel(topology, step)}${WAIT_REASONS[step.role] ?? ''}`;
 
 type RolloutProps = { readonly rollout: Rollout };
 
@@ -89,8 +87,7 @@ const stepSummary = (action: Action | undefined): string => {
 const StepState = ({ step }: { readonly step: RolloutStep }) => {
   const state = useAppState();
   const { dot } = useTheme().symbols;
-  if (step.state === 'waiting')
-    return <Label tone="faint">{`${dot} ${WAITING_STEP_LABELS[step.role]}`}</Label>;
+  if (step.state === 'waiting') return <Label tone="faint">{`${dot} ${waitingText(state, step)}`}</Label>;
   if (step.state === 'skipped') return <Label tone="faint">{dot} not started</Label>;
   const { action } = step;
   const expectedMs = step.plan.estimatedMs ?? step.plan.expectedMs;

@@ -1,12 +1,15 @@
 /** Sums up a rollout in one line, for the status bar and the title of its page. */
 
 import { actionCountText, rolloutName, rolloutText } from '../../act/plan/rollout-text.ts';
+import { targetName } from '../../model/actions/action-name.ts';
 import { singleActionOf } from '../../model/actions/rollouts.ts';
+import { parseResourceRef } from '../../model/resource-ref.ts';
 import type { Rollout } from '../../model/rollout.ts';
 import { formatProgress } from '../../model/text/durations.ts';
 import { openRollouts } from '../../state/actions.ts';
-import { selectedRollout } from '../../state/rows.ts';
+import { selectedRollout, selectedSubject } from '../../state/rows.ts';
 import type { AppState } from '../../state/state.ts';
+import { targetsBelow } from '../../state/subjects.ts';
 import { rolloutTone, rolloutVerdict } from '../verdict-labels.ts';
 
 /**
@@ -40,6 +43,16 @@ export const summarizeRollout = (rollout: Rollout, nowMs: number) => ({
   tone: rolloutTone(rollout),
   endedAtMs: rollout.endedAtMs,
 });
+
+/** Whether the key for logs would now show the log of a target on which the rollout has failed. */
+export const isFailedTargetSelected = (state: AppState, { steps }: Rollout): boolean => {
+  const selectedNames = targetsBelow(state, parseResourceRef(selectedSubject(state))).map(targetName);
+  return steps.some(
+    ({ plan, action }) =>
+      (action?.outcome === 'failed' || action?.outcome === 'not-healthy') &&
+      selectedNames.includes(targetName(plan.target)),
+  );
+};
 
 /** Whether a rollout runs or has an unacknowledged result, other than the one whose details are on the screen. */
 export const hasActionStatus = (state: AppState): boolean =>

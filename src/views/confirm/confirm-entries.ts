@@ -1,13 +1,16 @@
 /**
- * Builds the labelled lines of the confirmation: the effect on users and quorums, every warning, the order of the steps
+ * Builds the lines of the confirmation: the effect on users and quorums, every warning, the order of the steps
  * and the commands. The console and the command line show the same lines. A `Plan` is one action on one target, and a
- * `RolloutPlan` has such a plan for each of its steps. An entry with an empty label continues the one above it.
+ * `RolloutPlan` has such a plan for each of its steps. An entry's label names its kind, and is not shown. An entry
+ * with an empty label continues the one above it.
  */
 
 import { safeTexts, unprovedTexts } from '../../act/plan/change-text.ts';
+import { stopsNoRunningUnit } from '../../act/plan/conflicts.ts';
 import { filesChangedSinceStart } from '../../act/plan/hazards.ts';
 import { retryWarning } from '../../act/plan/retries.ts';
 import { concurrentActionTexts } from '../../act/plan/risk.ts';
+import { hasPrimary } from '../../act/plan/rollout-text.ts';
 import { concurrentLeadersOf } from '../../diagnose/health/split.ts';
 import { leadersLabel } from '../../diagnose/reasons/group-text.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
@@ -21,7 +24,7 @@ import { type CustomCommand, isAdHoc } from '../../model/actions/custom-command.
 import { polkitWarning } from '../../model/actions/permissions.ts';
 import { singlePlanOf } from '../../model/actions/rollouts.ts';
 import { verbs } from '../../model/actions/verbs.ts';
-import type { Cluster, ClusterFacts } from '../../model/cluster.ts';
+import type { Cluster, ClusterFacts, QuorumState } from '../../model/cluster.ts';
 import { instanceAt } from '../../model/lookup.ts';
 import type { RolloutPlan } from '../../model/rollout.ts';
 import { listNodes, nodeRanges } from '../../model/text/name-lists.ts';
@@ -31,6 +34,7 @@ import { isSystemUnit, systemdName, unitsOf } from '../../model/topology/service
 import { hitStartLimit } from '../../model/unit-state.ts';
 import { bootOf } from '../../state/boot.ts';
 import { ONLY_TARGET } from '../../state/resolve-target.ts';
+import { roleText } from '../../state/roles.ts';
 import type { ActionDialog, AppState } from '../../state/state.ts';
 import { bootTone } from '../first-boot/boot-labels.ts';
 import { commandEntries, type Detail, type Entry, labelledEntries, optionalEntry } from './entry.ts';
@@ -39,7 +43,13 @@ import { preparationEntries } from './preparation-entries.ts';
 import { privateTmpEntries, propagationEntries } from './propagation-entries.ts';
 import { leftOutEntries, orderEntries, paceEntries, selectedStepEntries } from './rollout-entries.ts';
 
-type PlanDialog = Pick<ActionDialog, 'plan' | 'targetNote' | 'recent' | 'update' | 'selectedStep'>;
+type PlanDialog = Pick<
+  ActionDialog,
+  'plan' | 'targetNote' | 'recent' | 'update' | 'pastRefusal' | 'selectedStep'
+>;
+
+/** True if a plain yes runs the plan. */
+const isRoutine = ({ risk, refusals }: RolloutPlan): boolean => risk === undefined && refusals.length === 0;
 
 /** A service with more units than this gives only their number, because the names would fill a small screen. */
 const UNITS_NAMED_MAX = 3;
@@ -55,25 +65,37 @@ const votesText = ({ now, during, after }: QuorumForecast): string =>
     ...(after === now && during === now ? [] : [`${after} ${after > now ? 'if this helps' : 'afterwards'}`]),
   ]);
 
-const outlookOf = ({ needed, now, after, breaks, uncertainty }: QuorumForecast): string => {
-  if (uncertainty !== undefined && !breaks) return 'NOT SURE';
-  if (now < needed) return after >= needed ? 'regained' : 'already lost';
-  return breaks ? 'LOST' : 'holds';
+/** Too few votes are a loss only if the group's `status` says so: before the first answers, none is seen. */
+const outlookOf = (
+  { needed, now, after, breaks, uncertainty }: QuorumForecast,
+  status: QuorumState['status'] | undefined,
+): string => {
+  if (uncertainty !== undefined && !breaks) return 'is UNCERTAIN';
+  if (now >= needed) return breaks ? 'would be LOST' : 'will hold';
+  if (status === 'unknown') return 'is NOT KNOWN';
+  if (after >= needed) return 'would be regained';
+  return status === 'forming' ? 'has not formed yet' : 'is already lost';
 };
 
-/** "holds for chainfire: 3 votes now, 2 during the action and 3 afterwards; 2 needed". */
-export const forecastEntry = (forecast: QuorumForecast, names = forecast.service): Omit<Entry, 'label'> => {
+/** "Quorum will hold for chainfire: 3 votes now, 2 during the action and 3 afterwards; 2 needed". */
+export const forecastEntry = (
+  forecast: QuorumForecast,
+  names = forecast.service,
+  status?: QuorumState['status'],
+): Omit<Entry, 'label'> => {
   const { needed, now, during, breaks, uncertainty, away = [] } = forecast;
   const isUnsure = uncertainty !== undefined && !breaks;
+  const isUnseen = status === 'unknown' && now < needed;
+  const votes = isUnseen ? `${plural(now, 'vote')} seen` : votesText(forecast);
   const parts = [
-    `${outlookOf(forecast)} for ${names}: ${votesText(forecast)}`,
+    `Quorum ${outlookOf(forecast, status)} for ${names}: ${votes}`,
     `${needed} needed`,
     away.length > 0 && `${sentenceList(away)} ${away.length === 1 ? 'is' : 'are'} down, too`,
     isUnsure && uncertainty,
   ];
   return {
     text: parts.filter(Boolean).join('; '),
-    tone: (breaks && during < now) || isUnsure ? 'flag' : 'plain',
+    tone: (breaks && during < now) || isUnsure || isUnseen ? 'flag' : 'plain',
   };
 };
 
@@ -86,7 +108,8 @@ const statusText = (plan: Plan, state: AppState): StatusText => {
     case 'instance': {
       const instance = instanceAt(state.cluster, target);
       const tone = instance?.verdict ?? 'unknown';
-      return { parts: [tone, instance?.raft ?? '', reasonText(instance?.reason)], tone };
+      const role = instance && roleText(state.topology, instance);
+      return { parts: [tone, role ?? '', reasonText(instance?.reason)], tone };
     }
     case 'step': {
       const boot = bootOf(state).nodes.find((one) => one.node === target.node);
@@ -139,24 +162,29 @@ const unitsEntry = ({ target, units, verb }: Plan, { topology, facts }: AppState
 /** Warns that a group's votes are not reliable while it has more than one leader. */
 const multipleLeaderEntries = (
   quorum: readonly QuorumForecast[],
-  { services }: Cluster,
+  { services, topology }: Cluster,
 ): readonly Entry[] => {
-  const leaders = quorum
-    .map(({ service }) => concurrentLeadersOf(services.get(service) ?? {}))
-    .find((nodes) => nodes.length > 0);
-  const warning = leaders && `${leadersLabel(leaders)}: these votes are not from one cluster`;
+  const [warning] = quorum.flatMap(({ service: name }) => {
+    const leaders = concurrentLeadersOf(services.get(name) ?? {});
+    const label = leadersLabel(leaders, hasPrimary(topology, name));
+    return leaders.length === 0 ? [] : `${name} has ${label}: these votes are not from one cluster`;
+  });
   return optionalEntry('', warning, 'degraded');
 };
 
 /** Returns the forecast of the votes. Services with the same forecast share an entry. */
-const quorumEntries = (quorum: readonly QuorumForecast[], cluster: Cluster): readonly Entry[] => {
-  const textWithoutName = (forecast: QuorumForecast): string => forecastEntry(forecast, '').text;
-  const groups = [...Map.groupBy(quorum, textWithoutName).values()];
-  const forecasts = groups.flatMap((group, index): Entry | [] => {
-    const names = sentenceList(group.map(({ service }) => service));
-    return group[0] ? { label: index === 0 ? 'quorum' : '', ...forecastEntry(group[0], names) } : [];
+const quorumEntries = (plan: RolloutPlan, cluster: Cluster): readonly Entry[] => {
+  const entryOf = (forecast: QuorumForecast, names: string) =>
+    forecastEntry(forecast, names, cluster.services.get(forecast.service)?.quorum?.status);
+  const groups = [...Map.groupBy(plan.quorum, (forecast) => entryOf(forecast, '').text).values()];
+  const forecasts = groups.flatMap((group): Entry | [] => {
+    const [forecast] = group;
+    if (forecast === undefined) return [];
+    const { text, tone } = entryOf(forecast, sentenceList(group.map(({ service }) => service)));
+    const isReassuring = isRoutine(plan) && tone === 'plain' && forecast.during >= forecast.needed;
+    return { label: 'quorum', text, tone: isReassuring ? 'ok' : tone };
   });
-  return [...forecasts, ...multipleLeaderEntries(quorum, cluster)];
+  return [...forecasts, ...multipleLeaderEntries(plan.quorum, cluster)];
 };
 
 /** True if unwatched members may or may not keep the quorum. No loss is forecast then, but one is possible. */
@@ -164,42 +192,47 @@ const isQuorumAtStake = ({ risk, quorum }: Pick<Plan, 'risk' | 'quorum'>): boole
   (risk?.kind === 'quorum' || risk?.kind === 'unknown-votes') &&
   quorum.every(({ now, needed }) => now >= needed);
 
+/** These sentences of a forecast say themselves that they are no facts. */
+const UNCERTAIN_IMPACT = /^(?:This may mean|Not known):/u;
+
 /** Describes the impact on users. "No impact" needs a healthy cluster with described capabilities, and no risk. */
-const userImpactEntries = (plan: RolloutPlan, cluster: Cluster, detail: Detail): readonly Entry[] => {
-  const isKnown = knownImpact(plan.users).length > 0;
-  const hasDrainLines = plan.steps.some((step) => step.plan.drains ?? step.plan.undrained);
-  // Those lines say what happens to the requests.
-  if (hasDrainLines && !isKnown && plan.risk === undefined) return [];
-  if (plan.users.length > 0) {
-    const [first = '', ...others] = combinedImpact(plan.users);
-    // Without a label, a forecast would read as the present state.
-    const when = plan.verb !== 'fix' && verbs[plan.verb].leavesDown ? 'Afterwards' : 'Meanwhile';
-    const sentences = [detail === 'brief' && isKnown ? `${when}: ${first}` : first, ...others];
-    return labelledEntries('users', sentences, isKnown ? 'flag' : 'plain');
+const userImpactEntries = (plan: RolloutPlan, cluster: Cluster): readonly Entry[] => {
+  if (knownImpact(plan.users).length > 0) {
+    const text = combinedImpact(plan.users).join(' ');
+    // The topology describes an effect in the present tense, which alone would read as the present state.
+    const duration = plan.verb !== 'fix' && verbs[plan.verb].leavesDown ? 'lasting' : 'temporary';
+    const opening = UNCERTAIN_IMPACT.test(text) ? '' : `The ${duration} effect would be: `;
+    return optionalEntry('users', `${opening}${text}`, 'flag');
   }
   if (isQuorumAtStake(plan))
     return optionalEntry('users', 'The impact is not known, because the quorum may be lost.', 'flag');
-  if (hasDrainLines || (plan.risk !== undefined && detail === 'brief')) return [];
-  if (plan.risk?.kind === 'hazard' || plan.risk?.kind === 'unproved')
-    return optionalEntry('users', 'The impact is not known.');
-  const isSure = plan.risk === undefined && cluster.verdict === 'ok' && cluster.capabilities.length > 0;
-  return optionalEntry('users', isSure ? 'No impact is expected.' : 'No further impact is expected.');
+  // The lines about a drain say what happens to the requests.
+  const hasDrainLines = plan.steps.some((step) => step.plan.drains ?? step.plan.undrained);
+  const isSure =
+    isRoutine(plan) && plan.users.length === 0 && cluster.verdict === 'ok' && cluster.capabilities.length > 0;
+  return optionalEntry('users', isSure && !hasDrainLines ? 'No impact is expected.' : undefined, 'ok');
 };
 
-const UPDATES = {
-  allowed: { label: 'allowed', text: 'The action was refused a moment ago, and can run now.', tone: 'ok' },
-  changed: {
-    label: 'updated',
-    text: 'The plan has changed. Read it again, and press enter.',
-    tone: 'flag',
-  },
-} as const;
+/**
+ * Admits that nothing describes the impact of an interruption. That is true of most discovered services, so the line
+ * stands below all that is known, and a routine action has it only in full.
+ */
+const unknownImpactEntries = (plan: RolloutPlan, cluster: Cluster, detail: Detail): readonly Entry[] => {
+  const isUnknown = plan.users.length > 0 && knownImpact(plan.users).length === 0;
+  const interruptsWork = plan.steps.some((step) => !stopsNoRunningUnit(cluster, step.plan));
+  const isDrained = plan.steps.some((step) => step.plan.drains ?? step.plan.undrained);
+  const matters = plan.risk !== undefined || (detail === 'full' && !isDrained);
+  return isUnknown && interruptsWork && matters ? optionalEntry('note', plan.users.join(' ')) : [];
+};
 
 /** Why the plan may not run, or else what has happened to it while the dialog was open. */
-const refusalOrUpdateEntries = ({ plan, update }: PlanDialog): readonly Entry[] =>
-  update !== undefined && plan.refusals.length === 0
-    ? [UPDATES[update]]
-    : labelledEntries('refused', plan.refusals, 'down');
+const refusalOrUpdateEntries = ({ plan, update, pastRefusal }: PlanDialog): readonly Entry[] => {
+  if (update === undefined || plan.refusals.length > 0)
+    return labelledEntries('refused', plan.refusals, 'down');
+  return update === 'changed'
+    ? optionalEntry('updated', 'The plan has changed. Read it again, and press enter.', 'flag')
+    : optionalEntry('allowed', `The action can run now. A moment ago it was refused: ${pastRefusal}`, 'ok');
+};
 
 /** Returns an entry for the first unit that has hit systemd's start limit and that a plan resets; otherwise none. */
 export const clearedLimitEntries = (plans: readonly Plan[], facts: ClusterFacts): readonly Entry[] => {
@@ -213,7 +246,7 @@ export const clearedLimitEntries = (plans: readonly Plan[], facts: ClusterFacts)
   });
   return optionalEntry(
     'limit',
-    unit && `the start limit of ${unitLabel(unit.unit)} is cleared first`,
+    unit && `The start limit of ${unitLabel(unit.unit)} will be cleared first.`,
     'plain',
   );
 };
@@ -286,7 +319,8 @@ const adHocEntries = (plan: RolloutPlan, command: CustomCommand, detail: Detail)
 
 /** Returns the entries, the most important first, and the commands last. */
 export const planEntries = (dialog: PlanDialog, state: AppState, detail: Detail): readonly Entry[] => {
-  const { plan, targetNote, recent = [] } = dialog;
+  const { plan, recent = [] } = dialog;
+  const targetNote = dialog.targetNote === ONLY_TARGET ? undefined : dialog.targetNote;
   if (isAdHoc(plan.customCommand))
     return [...refusalOrUpdateEntries(dialog), ...adHocEntries(plan, plan.customCommand, detail)];
   const { cluster, facts } = state;
@@ -294,7 +328,6 @@ export const planEntries = (dialog: PlanDialog, state: AppState, detail: Detail)
   const plans = plan.steps.map((step) => step.plan);
   const singlePlan = singlePlanOf(plan);
   const interrupts = !singlePlan || verbs[singlePlan.verb].interrupts;
-  const explainsSafety = !isBrief && !plan.risk && plan.refusals.length === 0;
   const saferAlternative = singlePlan
     ? saferActionText(singlePlan, cluster)
     : saferRolloutText(plans, cluster);
@@ -302,15 +335,16 @@ export const planEntries = (dialog: PlanDialog, state: AppState, detail: Detail)
     ...refusalOrUpdateEntries(dialog),
     ...uncheckedEntries(plan),
     ...optionalEntry('retry', retryWarning(cluster, plans), 'flag'),
-    ...(interrupts ? userImpactEntries(plan, cluster, detail) : []),
+    ...(interrupts ? userImpactEntries(plan, cluster) : []),
     ...hazardEntries(plans),
     ...labelledEntries(
       'not proved',
       unprovedTexts(plans.filter(({ risk }) => risk?.kind === 'unproved')),
       'flag',
     ),
-    ...quorumEntries(plan.quorum, cluster),
+    ...quorumEntries(plan, cluster),
     ...preparationEntries(plans, detail),
+    ...(!isBrief && isRoutine(plan) ? labelledEntries('why safe', safeTexts(plans), 'ok') : []),
     ...oneShotEntries(plans, cluster, detail),
     ...(singlePlan ? unitsEntry(singlePlan, state) : []),
     ...skipEntries(plans),
@@ -328,13 +362,12 @@ export const planEntries = (dialog: PlanDialog, state: AppState, detail: Detail)
     ...propagationEntries(plan, state.topology, detail),
     ...labelledEntries('also', [...new Set(plans.flatMap(({ effects = [] }) => effects))], 'degraded'),
     ...privateTmpEntries(plans, cluster),
+    ...unknownImpactEntries(plan, cluster, detail),
     ...(singlePlan ? leftDownEntries(singlePlan) : paceEntries(plan, detail)),
-    ...(singlePlan &&
-    (!isBrief || (targetNote !== undefined && targetNote !== ONLY_TARGET && plan.verb !== 'undrain'))
+    ...(singlePlan && (!isBrief || (targetNote !== undefined && plan.verb !== 'undrain'))
       ? [currentStateEntry(singlePlan, targetNote, state)]
       : []),
     ...(singlePlan || !isBrief ? clearedLimitEntries(plans, facts) : []),
-    ...(explainsSafety ? labelledEntries('why safe', safeTexts(plans), 'plain') : []),
     ...commandEntries(plan, detail),
     ...selectedStepEntries(plan, dialog.selectedStep, cluster.topology),
   ];

@@ -12,6 +12,7 @@ import { Banner } from '../parts/status.tsx';
 import { Cell, Label, TextInput } from '../parts/text.tsx';
 import { confirmationFor, dialogTitle, type NamePrompt, type Prompt } from './confirmation.ts';
 import type { Entry } from './entry.ts';
+import { markerSymbol } from './sentences.ts';
 
 type Labelled = { readonly labelColumns: number };
 
@@ -28,11 +29,10 @@ export const Title = ({ dialog, columns }: { readonly dialog: Dialog; readonly c
 
 const EntryRow = ({ label, text, tone, marker, indent = 0, labelColumns }: Entry & Labelled) => {
   const { symbols } = useTheme();
-  const markers = { check: symbols.check, warning: '!', none: '' };
   return (
     <Row>
       <Cell tone={marker ? tone : 'faint'} width={labelColumns + indent}>
-        {marker ? markers[marker] : label}
+        {marker ? markerSymbol(marker, symbols.check) : label}
       </Cell>
       <Label tone={marker === 'check' ? 'plain' : tone}>{text}</Label>
     </Row>

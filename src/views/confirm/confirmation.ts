@@ -3,7 +3,7 @@
  * labelled text, which is wrapped into rows.
  */
 
-import { riskTexts } from '../../act/plan/risk.ts';
+import { riskSentence, typeInstruction } from '../../act/plan/risk.ts';
 import { rolloutTitle } from '../../act/plan/rollout-text.ts';
 import type { Size } from '../../hooks/screen/layout.ts';
 import { maintenanceNames } from '../../model/maintenance-windows.ts';
@@ -73,10 +73,10 @@ export const promptFor = (dialog: Dialog, columns: number): Prompt => {
   const { refusals, confirmationText: name, risk } = dialog.plan;
   if (refusals.length > 0) return { kind: 'refused' };
   if (name === undefined || awaitedInput(dialog) === 'review') return { kind: 'yes-or-no' };
-  const instruction = `Type ${name} to continue:`;
+  const instruction = typeInstruction(name);
   // For these risks, the lines above give the reason itself.
-  const isExplained = risk === undefined || risk.kind === 'hazard' || risk.kind === 'unproved';
-  const sentence = isExplained ? '' : riskTexts(risk).sentence;
+  const isExplained = risk?.kind === 'hazard' || risk?.kind === 'unproved';
+  const sentence = isExplained ? '' : riskSentence(dialog.plan);
   // The caret needs a column, too.
   const fitsInline = sentence === '' || width(`${sentence} ${instruction} ${name}`) < columns;
   return {
@@ -166,7 +166,7 @@ export const dialogEntries = (state: AppState, dialog: Dialog, detail: Detail): 
   const warnings = optionalEntry('warning', dialog.warning, 'down');
   switch (dialog.kind) {
     case 'confirm':
-      return planEntries(dialog, planningState(state, dialog.plan), detail);
+      return asSentences(planEntries(dialog, planningState(state, dialog.plan), detail));
     case 'shell':
       return [...warnings, ...shellEntries(dialog)];
     case 'maintenance':
@@ -207,7 +207,7 @@ const warningsEnd = (entries: readonly Entry[]): number => {
 
 /** Moves the commands directly below the refusals, the impact on users, the hazards and the votes. */
 const moveCommandsUp = (entries: readonly Entry[]): readonly Entry[] => {
-  const commandsIndex = entries.findIndex(({ label }) => label === 'first' || label === 'runs');
+  const commandsIndex = entries.findIndex(({ label }) => label === 'runs');
   const insertIndex = warningsEnd(entries);
   return commandsIndex < 0
     ? entries
@@ -219,9 +219,8 @@ const moveCommandsUp = (entries: readonly Entry[]): readonly Entry[] => {
 };
 
 const displayedEntries = (state: AppState, dialog: Dialog, isInFull: boolean): readonly Entry[] => {
-  if (isInFull) return moveCommandsUp(dialogEntries(state, dialog, 'full'));
-  const entries = dialogEntries(state, dialog, 'brief');
-  return dialog.kind === 'confirm' ? asSentences(entries) : entries;
+  const entries = dialogEntries(state, dialog, isInFull ? 'full' : 'brief');
+  return isInFull ? moveCommandsUp(entries) : entries;
 };
 
 type Confirmation = {

@@ -16,7 +16,7 @@ export type Entry = {
   readonly text: string;
   readonly tone: Tone;
   /** The symbol that is shown instead of the label. */
-  readonly marker?: 'check' | 'warning' | 'none';
+  readonly marker?: 'check' | 'warning' | 'command' | 'none';
   /** The further columns by which the text is indented. */
   readonly indent?: number;
 };
@@ -70,6 +70,8 @@ const shortCommand = ({ target, customCommand, commands }: Plan): string | undef
   return `${target.node}$ ${remoteCommand(argv.slice(0, end))}${units}`;
 };
 
+const commandEntry = (text: string, tone: Tone): Entry => ({ label: 'runs', text, tone, marker: 'command' });
+
 /** Lists the first plan's commands in the order in which they run, and names the targets that get the same ones. */
 const fullCommands = ([first, ...otherPlans]: readonly Plan[]): readonly Entry[] => {
   const { commandLines = [], unit } = first ?? {};
@@ -77,9 +79,9 @@ const fullCommands = ([first, ...otherPlans]: readonly Plan[]): readonly Entry[]
   const names = otherPlans.map(({ target }) => (isSameUnit ? target.node : targetName(target)));
   const targets = names.length > NAMED_MAX ? plural(names.length, 'other') : sentenceList(names);
   return [
-    ...commandLines.slice(0, -1).flatMap((line) => optionalEntry('first', line)),
-    ...optionalEntry('runs', commandLines.at(-1), 'strong'),
-    ...optionalEntry('', otherPlans.length === 0 ? undefined : `the same on ${targets}`),
+    ...commandLines.slice(0, -1).map((line) => commandEntry(line, 'plain')),
+    ...commandLines.slice(-1).map((line) => commandEntry(line, 'strong')),
+    ...optionalEntry('', otherPlans.length === 0 ? undefined : `The same will run on ${targets}.`),
   ];
 };
 
@@ -95,5 +97,5 @@ export const commandEntries = ({ verb, steps }: RolloutPlan, detail: Detail): re
   }
   const command = plans[0] && shortCommand(plans[0]);
   const more = plans.length > 1 && !isFix ? `  +${plans.length - 1} more` : '';
-  return optionalEntry(isFix ? 'first' : 'runs', command && `${command}${more}`, 'strong');
+  return optionalEntry('runs', command && `${command}${more}`, 'strong');
 };

@@ -18,9 +18,9 @@ import { type Detail, type Entry, expectedDurationSentence, optionalEntry, units
 
 type FormatUnits = (units: readonly string[]) => string;
 
-/** "flaredb and iam restart", "iam stops". */
+/** "flaredb and iam will restart", "iam may stop". */
 const unitsWithVerb = (units: readonly string[], verb: string, formatUnits: FormatUnits): string =>
-  `${formatUnits(units)} ${verb}${units.length === 1 && !verb.startsWith('may') ? 's' : ''}`;
+  `${formatUnits(units)} ${verb.startsWith('may') ? verb : `will ${verb}`}`;
 
 /** Returns the entry that says which other `units` also restart, stop or start, and how long the action takes. */
 const sideEffectEntries = (

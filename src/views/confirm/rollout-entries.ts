@@ -4,16 +4,13 @@
  */
 
 import { causesRemainingAfter } from '../../act/plan/fix-steps.ts';
-import { stepLabel } from '../../act/plan/rollout-text.ts';
+import { roleLabel, stepLabel } from '../../act/plan/rollout-text.ts';
 import { plannedSteps } from '../../act/plan/steps.ts';
-import type { ActionTarget } from '../../model/action.ts';
 import { targetName } from '../../model/actions/action-name.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import type { PlannedStep, RolloutPlan, StepRole } from '../../model/rollout.ts';
+import type { PlannedStep, RolloutPlan } from '../../model/rollout.ts';
 import { formatAge } from '../../model/text/durations.ts';
 import { listNames } from '../../model/text/name-lists.ts';
-import { serviceByName } from '../../model/topology/graph.ts';
-import { replicatesAsynchronously } from '../../model/topology/replication.ts';
 import type { Topology } from '../../model/topology.ts';
 import { stepText } from '../frame/progress-banner.tsx';
 import {
@@ -26,28 +23,14 @@ import {
   unitsText,
 } from './entry.ts';
 
-const ROLE_LABELS: Partial<Record<StepRole, string>> = {
-  alone: 'isolated leader',
-  'jump-host': 'jump host',
-  'console-host': 'this host',
-};
-
-const DATABASE_ROLES: Partial<Record<StepRole, string>> = { leader: 'primary', follower: 'replica' };
-
-const roleLabel = (role: StepRole, target: ActionTarget, topology: Topology): string => {
-  const service = target.kind === 'instance' ? serviceByName(topology, target.service) : undefined;
-  const databaseRole = service && replicatesAsynchronously(service) ? DATABASE_ROLES[role] : undefined;
-  return databaseRole ?? ROLE_LABELS[role] ?? role;
-};
-
 /** "1. node02 (follower)  2. node01 (leader)"; targets that run side by side share a number. */
 const orderText = (plan: RolloutPlan, topology: Topology): string => {
   const { steps, gated, batch } = plan;
   const listedSteps = steps.slice(0, NAMED_MAX);
-  const numberedStep = ({ plan: { target }, role }: PlannedStep, index: number): string => {
+  const numberedStep = (step: PlannedStep, index: number): string => {
     const number = gated ? `${Math.floor(index / batch) + 1}. ` : '';
-    const hasRole = role !== 'plain';
-    return `${number}${stepLabel(plan, target)}${hasRole ? ` (${roleLabel(role, target, topology)})` : ''}`;
+    const role = step.role === 'plain' ? '' : ` (${roleLabel(topology, step)})`;
+    return `${number}${stepLabel(plan, step.plan.target)}${role}`;
   };
   const omittedCount = steps.length - listedSteps.length;
   const labels = [...listedSteps.map(numberedStep), ...(omittedCount > 0 ? [`${omittedCount} more`] : [])];
@@ -59,7 +42,10 @@ const stageTexts = ({ steps }: RolloutPlan, topology: Topology): readonly string
   [...Map.groupBy(steps, ({ stage }, index) => stage ?? index + 1)].map(([stage, stageSteps]) => {
     const listedSteps = stageSteps
       .slice(0, NAMED_MAX)
-      .map(({ plan, role }) => `${stepText(topology, plan)}${role === 'leader' ? ' (leader)' : ''}`);
+      .map(
+        (step) =>
+          `${stepText(topology, step.plan)}${step.role === 'leader' ? ` (${roleLabel(topology, step)})` : ''}`,
+      );
     return `${stage}. ${listedSteps.join(' · ')}${stageSteps.length > NAMED_MAX ? ` · ${stageSteps.length - NAMED_MAX} more` : ''}`;
   });
 
@@ -68,10 +54,16 @@ const fixEntries = (plan: RolloutPlan, cluster: Cluster, detail: Detail): readon
   const unfixedCauses = causesRemainingAfter(cluster, plan).map(({ where }) => where);
   const result =
     unfixedCauses.length === 0
-      ? optionalEntry('result', 'If every step works, nothing is down afterwards.')
-      : optionalEntry('result', `This does not fix ${listNames(unfixedCauses)}.`, 'degraded');
+      ? optionalEntry(
+          'result',
+          `If ${plan.steps.length === 1 ? 'this' : 'every step'} works, nothing will be down.`,
+        )
+      : optionalEntry('result', `This will not fix ${listNames(unfixedCauses)}.`, 'degraded');
   // The "order" entry already names the services that a bring-up starts, so "starts" repeats them only in full detail.
-  const stepsToDetail = plan.steps.filter((step) => detail === 'full' || step.plan.verb !== 'bring-up');
+  const hasOrder = plan.steps.length > 1;
+  const stepsToDetail = plan.steps.filter(
+    (step) => detail === 'full' || !hasOrder || step.plan.verb !== 'bring-up',
+  );
   const starts = [...new Set(stepsToDetail.flatMap((step) => step.plan.starts))];
   const [manualStep, ...otherManualSteps] = plannedSteps(cluster).filter(
     ({ action, retry, lastResort, isRefused }) => !action && !retry && !lastResort && !isRefused,
@@ -104,12 +96,10 @@ export const leftOutEntries = ({ leftOut }: RolloutPlan): readonly Entry[] => {
 /** Lists the steps in their order, and the targets that are left out. */
 export const orderEntries = (plan: RolloutPlan, cluster: Cluster, detail: Detail): readonly Entry[] => {
   const isFix = plan.verb === 'fix';
+  // The title names the only step of a fix.
+  const stages = isFix && plan.steps.length > 1 ? stageTexts(plan, cluster.topology) : [];
   return [
-    ...labelledEntries(
-      'order',
-      isFix ? stageTexts(plan, cluster.topology) : [orderText(plan, cluster.topology)],
-      'plain',
-    ),
+    ...labelledEntries('order', isFix ? stages : [orderText(plan, cluster.topology)], 'plain'),
     ...leftOutEntries(plan),
     ...(isFix ? fixEntries(plan, cluster, detail) : []),
   ];
@@ -128,12 +118,13 @@ const waitText = (plan: RolloutPlan, detail: Detail): string => {
       : `Each step waits for those with lower numbers, and is skipped if it is no longer needed. ${failure}`;
   }
   if (detail === 'brief') return 'It stops at the first failure.';
-  return `Each one waits until the previous one is healthy, all quorums have their votes and nothing new is broken. It stops at the first failure, or after waiting ${formatAge(gateMs)}.`;
+  return `Each one waits until the previous one is healthy${plan.quorum.length > 0 ? ', all quorums have their votes' : ''} and nothing new is broken. It stops at the first failure, or after waiting ${formatAge(gateMs)}.`;
 };
 
 const batchText = (plan: RolloutPlan): string => {
   const { gated, batch, steps } = plan;
   const duration = expectedDurationSentence(plan);
+  if (steps.length < 2) return duration.trim();
   if (!gated) return `All at once.${duration}`;
   if (hasSharedStage(plan)) return `Steps on the same line run in parallel.${duration}`;
   return `${batch === 1 ? 'One' : Math.min(batch, steps.length)} at a time.${duration}`;
@@ -142,10 +133,5 @@ const batchText = (plan: RolloutPlan): string => {
 /** Says how many steps run at a time, and what the rollout waits for between them. */
 export const paceEntries = (plan: RolloutPlan, detail: Detail): readonly Entry[] => {
   const waitSentence = plan.gated && plan.steps.length > 1 && waitText(plan, detail);
-  return optionalEntry(
-    'timing',
-    [batchText(plan), detail === 'full' && plan.why && `Order: ${plan.why}.`, waitSentence]
-      .filter(Boolean)
-      .join(' '),
-  );
+  return optionalEntry('timing', [batchText(plan), waitSentence].filter(Boolean).join(' ') || undefined);
 };

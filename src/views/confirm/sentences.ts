@@ -1,4 +1,4 @@
-/** Turns the labelled entries of a plan into the plain lines of the brief confirmation, which has no labels. */
+/** Turns the labelled entries of a plan into the plain lines of its confirmation, which shows no labels. */
 
 import type { Tone } from '../../hooks/screen/theme.ts';
 import { isVerb } from '../../model/actions/verbs.ts';
@@ -8,7 +8,6 @@ import type { Entry } from './entry.ts';
 const OPENINGS: Readonly<Record<string, string>> = {
   refused: 'Refused: ',
   'not proved': 'Not known to be safe: ',
-  quorum: 'Quorum ',
   command: 'Command: ',
   'last run': 'Last run: ',
   waits: 'Waits ',
@@ -36,6 +35,10 @@ const MARKERS: Partial<Record<Tone, Entry['marker']>> = {
   down: 'warning',
 };
 
+/** Returns the symbol of a marker. `check` is the theme's check mark. */
+export const markerSymbol = (marker: NonNullable<Entry['marker']>, check: string): string =>
+  ({ check, warning: '!', command: '$', none: '' })[marker];
+
 const openingOf = (label: string): string => (isVerb(label) ? 'Applies to ' : (OPENINGS[label] ?? ''));
 
 /** Each line keeps its label, by which the layout recognises the warnings. Its `marker` is shown instead. */
@@ -44,8 +47,8 @@ export const asSentences = (entries: readonly Entry[]): readonly Entry[] =>
     const label = entries.slice(0, index + 1).findLast((one) => one.label !== '')?.label ?? '';
     const opening = openingOf(label);
     // The further lines of a list, such as the stages of a fix, stand below its first.
-    const isListItem = entry.label === '' && label !== 'quorum' && opening.endsWith(': ');
-    const marker = label === 'state' ? undefined : MARKERS[entry.tone];
+    const isListItem = entry.label === '' && opening.endsWith(': ');
+    const marker = entry.marker ?? (label === 'state' ? undefined : MARKERS[entry.tone]);
     return {
       ...entry,
       text: `${isListItem ? '' : opening}${entry.text}`,

@@ -11,7 +11,7 @@ import { singleActionOf } from '../../model/actions/rollouts.ts';
 import { openRollouts } from '../../state/actions.ts';
 import { hasQuietHeader } from '../../state/progress-banner.ts';
 import type { ConfigStatus, LiveStatus } from '../../state/state.ts';
-import { hasActionStatus, summarizeRollout } from '../actions/rollout-summary.ts';
+import { hasActionStatus, isFailedTargetSelected, summarizeRollout } from '../actions/rollout-summary.ts';
 import { configStatusText } from '../config-status.ts';
 import { Row, Rule, Stack } from '../parts/boxes.tsx';
 import { KeyHint } from '../parts/key-hint.tsx';
@@ -29,6 +29,7 @@ export const ActionStatus = () => {
   const state = useAppState();
   const { columns } = useViewport();
   const backKey = useKeyLabel('back');
+  const logsKey = useKeyLabel('logs');
   const actionsKey = useKeyLabel('view-events');
   const [rollout, ...otherRollouts] = openRollouts(state);
   if (rollout === undefined || !hasActionStatus(state)) return null;
@@ -45,8 +46,10 @@ export const ActionStatus = () => {
   const statusText = singleActionOf(rollout)?.phase === 'running' ? 'command running' : fullText;
   const moreHint = otherRollouts.length > 0 && `+${otherRollouts.length} more`;
   const canDismiss = endedAtMs !== undefined && state.ui.stack.length === 1;
+  const offersLog = canDismiss && isFailedTargetSelected(state, rollout);
   const hints = [
     moreHint,
+    offersLog && logsKey && `${logsKey} log`,
     canDismiss && backKey && `${backKey} dismisses`,
     actionsKey && `${actionsKey} details`,
   ];
@@ -54,6 +57,7 @@ export const ActionStatus = () => {
   const keys = (
     <Box gap={2}>
       {moreHint && <Label tone="faint">{moreHint}</Label>}
+      {offersLog && <KeyHint command="logs">log</KeyHint>}
       {canDismiss && <KeyHint command="back">dismisses</KeyHint>}
       <KeyHint command="view-events">details</KeyHint>
     </Box>

@@ -113,7 +113,7 @@ const onsetText = ({ onset }: Fault, clock: TimeFormatter): string => {
   return from === to ? `at ${from}` : `between ${from} and ${to}`;
 };
 
-const actionText = ({ description, operator }: OperatorAction): string =>
+export const actionText = ({ description, operator }: OperatorAction): string =>
   operator === '' ? description : `${description}, by ${operator}`;
 
 const causeSection = ({ incident, evidence }: IncidentReport, clock: TimeFormatter): readonly Block[] => {
@@ -152,9 +152,13 @@ const causeSection = ({ incident, evidence }: IncidentReport, clock: TimeFormatt
 const CHANGES_MAX = 20;
 
 const changesSection = (
-  { changes, changeSources, fromMs }: Incident,
+  { changes: allChanges, changeSources, fromMs }: Incident,
   clock: TimeFormatter,
+  previous: Incident | undefined,
 ): readonly Block[] => {
+  // Incidents that follow each other share most of the hour before them.
+  const sinceMs = previous?.fromMs ?? -Infinity;
+  const changes = allChanges.filter(({ atMs }) => atMs >= sinceMs);
   if (changeSources.length === 0) return [paragraph('No node has reported its changes.')];
   const names = (sources: Incident['changeSources']): string =>
     shortList(sources.map(({ node }) => node).toSorted(), NAMES_MAX);
@@ -163,7 +167,9 @@ const changesSection = (
   const listedChanges = changes.slice(Math.max(0, countBefore - CHANGES_MAX), countBefore + CHANGES_MAX);
   const sentences = [
     `${names(changeSources)} reported ${changes.length === 0 ? 'no' : 'these'} changes,`,
-    `starting ${CHANGES_BEFORE_MS / 60_000} minutes before the fault.`,
+    changes.length < allChanges.length
+      ? 'since the previous incident began. Earlier ones are listed there.'
+      : `starting ${CHANGES_BEFORE_MS / 60_000} minutes before the fault.`,
     withoutJournal &&
       `The journal of ${withoutJournal} was unreadable, so boots, reloads and sudo are missing.`,
     listedChanges.length < changes.length &&
@@ -235,22 +241,15 @@ const actionsSection = ({ actions }: Incident, clock: TimeFormatter): readonly B
       (hasSteps ? end?.outcome : end?.detail) ?? 'not recorded',
     ];
   });
-  return [
-    ...table(['time', 'who', 'action', 'reason', 'result'], rows),
-    paragraph(
-      `${actions.length === 0 ? 'No action is known. Actions' : 'More actions'} may be in the audit log of another host or account, or in the sudo log of a node.`,
-    ),
-  ];
+  return table(['time', 'who', 'action', 'reason', 'result'], rows);
 };
 
-/** These headings are left empty, because only people can answer them. */
-const QUESTIONS = [
-  'Why did it happen?',
-  'What would have shown it earlier?',
-  'What do we change, who does it, and by when?',
-];
-
-export const incidentSections = (report: IncidentReport, clock: TimeFormatter): readonly Block[] => {
+/** `previous` is the incident before this one in the same document. */
+export const incidentSections = (
+  report: IncidentReport,
+  clock: TimeFormatter,
+  previous?: Incident,
+): readonly Block[] => {
   const { incident, screens } = report;
   const pictures = screens.map(
     ({ atMs, caption, screen }): Block => ({ kind: 'screen', title: `${clock(atMs)}, ${caption}`, screen }),
@@ -258,7 +257,7 @@ export const incidentSections = (report: IncidentReport, clock: TimeFormatter): 
   const sections = {
     'Impact on users': impactSection(incident, clock),
     Cause: causeSection(report, clock),
-    'What changed': changesSection(incident, clock),
+    'What changed': changesSection(incident, clock, previous),
     Timeline: timelineSection(incident, clock),
     Actions: actionsSection(incident, clock),
     Screenshots: pictures,
@@ -268,6 +267,5 @@ export const incidentSections = (report: IncidentReport, clock: TimeFormatter): 
     ...Object.entries(sections).flatMap(([title, blocks]) =>
       blocks.length > 0 ? [heading(3, title), ...blocks] : [],
     ),
-    ...QUESTIONS.map((question) => heading(3, question)),
   ];
 };

@@ -1,5 +1,6 @@
 /** Assembles the first draft of a post-mortem: the recorded incidents, and the journals for the rest of the time. Pure. */
 
+import { type Incident, plannedActionOf } from '../../history/incident/incident.ts';
 import type { JournalEvent } from '../../logs/log-types.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { formatClock, formatDateTime, formatZone } from '../../model/text/durations.ts';
@@ -7,7 +8,7 @@ import { sentenceList } from '../../model/text/phrases.ts';
 import { offsetAt, type TimeZone } from '../../model/text/time-zone.ts';
 import { eventSubject } from '../../state/rows.ts';
 import { type Block, heading, paragraph, type TimeFormatter, table } from './document.ts';
-import { type IncidentReport, incidentSections, lengthText } from './incident-sections.ts';
+import { actionText, type IncidentReport, incidentSections, lengthText } from './incident-sections.ts';
 
 /** The contents of the nodes' journals for the times that no console recorded. */
 export type JournalHistory = {
@@ -52,6 +53,40 @@ const journalSection = ({ events, unreadable }: JournalHistory, clock: TimeForma
   ];
 };
 
+/** Lists the interruptions that belong to routine actions, in one row for each action. They are no incidents. */
+const plannedSection = (interruptions: readonly Incident[], clock: TimeFormatter): readonly Block[] => {
+  const byAction = Map.groupBy(interruptions, (incident) => plannedActionOf(incident)?.id);
+  const rows = [...byAction.values()].flatMap((group) => {
+    const action = group[0] && plannedActionOf(group[0]);
+    if (action === undefined) return [];
+    const effects = group.flatMap(({ worst, losses }) => [
+      worst.sentence,
+      ...(losses.length > 0 && worst.users ? [worst.users] : []),
+    ]);
+    const cells = [actionText(action), lengthText(group), [...new Set(effects)].join(' ')];
+    return [[clock(action.atMs), ...cells, action.end?.detail ?? '']];
+  });
+  const head = ['time', 'action', 'interruption', 'meanwhile', 'result'];
+  return rows.length === 0 ? [] : [heading(2, 'Planned interruptions'), ...table(head, rows)];
+};
+
+/** These headings are left empty, because only people can answer them. */
+const OPEN_QUESTIONS: readonly Block[] = [
+  heading(2, 'Open questions'),
+  paragraph('More actions may be in the audit log of another host or account, or in the sudo log of a node.'),
+  heading(3, 'Why did it happen?'),
+  heading(3, 'What would have shown it earlier?'),
+  heading(3, 'What do we change, who does it, and by when?'),
+];
+
+const sourceText = (incidentCount: number, plannedCount: number): string => {
+  if (incidentCount > 0)
+    return 'plasmatop wrote this first draft from its recording. Check it, and answer the open questions.';
+  return plannedCount > 0
+    ? 'plasmatop recorded no incident, only planned interruptions.'
+    : 'plasmatop wrote this report from the journals of the nodes, because no incident was recorded.';
+};
+
 const HOUR_MS = 3_600_000;
 
 /** Chooses a format that tells these times apart: with the date if they span days, and with the offset if it changes. */
@@ -71,16 +106,20 @@ const timeFormatFor = (times: readonly number[], zone: TimeZone) => {
     : { clock: (atMs: number) => format(atMs, zone), note: `All times are in ${offsetText(times[0] ?? 0)}.` };
 };
 
-/** Returns the whole document. `reports` are oldest first, and all times are written in `zone`. */
+/** Returns the whole document. `allReports` are oldest first, and all times are written in `zone`. */
 export const reportBlocks = (
   title: string,
-  reports: readonly IncidentReport[],
+  allReports: readonly IncidentReport[],
   zone: TimeZone,
   unrecorded: JournalHistory = { events: [], unreadable: [] },
 ): readonly Block[] => {
+  const { reports = [], planned = [] } = Object.groupBy(allReports, ({ incident }) =>
+    plannedActionOf(incident) ? 'planned' : 'reports',
+  );
   const incidents = reports.map(({ incident }) => incident);
+  const interruptions = planned.map(({ incident }) => incident);
   const times = [
-    ...incidents.flatMap(({ fromMs, toMs, changes, faults }) => [
+    ...[...incidents, ...interruptions].flatMap(({ fromMs, toMs, changes, faults }) => [
       fromMs,
       toMs,
       changes[0]?.atMs ?? fromMs,
@@ -89,10 +128,6 @@ export const reportBlocks = (
     ...unrecorded.events.map(({ atMs }) => atMs),
   ];
   const { clock, note } = timeFormatFor(times, zone);
-  const source =
-    reports.length === 0
-      ? 'plasmatop wrote this report from the journals of the nodes, because no incident was recorded.'
-      : 'plasmatop wrote this first draft from its recording. Check it, and answer the open questions.';
   const overview = incidents.map((incident) => [
     clock(incident.fromMs),
     lengthText([incident]),
@@ -100,9 +135,11 @@ export const reportBlocks = (
   ]);
   return [
     heading(1, title),
-    paragraph(`${source} ${note}`),
+    paragraph(`${sourceText(reports.length, planned.length)} ${note}`),
     ...(overview.length > 1 ? table(['began', 'duration', 'incident'], overview) : []),
-    ...reports.flatMap((report) => incidentSections(report, clock)),
+    ...reports.flatMap((report, index) => incidentSections(report, clock, incidents[index - 1])),
+    ...plannedSection(interruptions, clock),
     ...journalSection(unrecorded, clock),
+    ...(reports.length > 0 ? OPEN_QUESTIONS : []),
   ];
 };

@@ -114,11 +114,15 @@ export const describeConfirmKey = (before: AppState, after: AppState): readonly 
   return keyText === '' || keyText === describeKeys(before, 'confirm') ? [] : [`${keyText}.`];
 };
 
-/** One line for each label, with the entries below it. */
+const SPOKEN_MARKERS = { warning: 'Warning: ', command: 'Command: ', check: '', none: '' } as const;
+
+/** One line for each label, with the entries below it. An entry with a marker is a sentence, and has its own line. */
 const entryLines = (entries: readonly Entry[]): readonly string[] => {
   const lines: string[] = [];
-  for (const { label, text } of entries)
-    lines.push(label === '' ? `${lines.pop() ?? ''} ${text}` : `${label.padEnd(LABEL_COLUMNS)}${text}`);
+  for (const { label, text, marker } of entries) {
+    if (marker !== undefined) lines.push(`${SPOKEN_MARKERS[marker]}${text}`);
+    else lines.push(label === '' ? `${lines.pop() ?? ''} ${text}` : `${label.padEnd(LABEL_COLUMNS)}${text}`);
+  }
   return lines;
 };
 

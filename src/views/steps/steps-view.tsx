@@ -97,13 +97,12 @@ export const NextSteps = () => {
   const steps = reliableSteps(state).slice(0, rows);
   const stepCount = nextStepsOf(state).length;
   const textOf = (step: NextStep): string => {
-    const { message, why, action, retry, expectedMs, manualTarget, isWait } = step;
+    const { message, why, action, retry, expectedMs } = step;
     // Without its reason, a refused step would read as advice to do it by hand.
     if (step.isRefused) return `${message} (held back: ${why})`;
     if (retry !== undefined) return `${message}: ${why}`;
     if (action && hasUnsafeStart(displayedCluster(state), action)) return `${message} (not known to be safe)`;
-    if (action !== undefined) return expectedMs ? `${message} (about ${spanText(expectedMs)})` : message;
-    return manualTarget || isWait ? message : `${message} (manual)`;
+    return action && expectedMs ? `${message} (about ${spanText(expectedMs)})` : message;
   };
   const spareColumns = columns - width(steps[0] ? textOf(steps[0]) : '');
   return steps.map((step, index) => (

@@ -43,7 +43,7 @@ describe('an action', () => {
     await selectInstance(session, 'fiberlb', NODE);
     await session.press('r');
     await session.until((text) => unwrapText(text).includes(`ConditionPathExists=${file} is not met`));
-    if (session.text().includes('Type fiberlb')) await session.press(...'fiberlb');
+    if (session.text().includes('Type "fiberlb"')) await session.press(...'fiberlb');
     await confirmDialog(session);
     await session.until(/systemd did not start it: ConditionPathExists/);
     expect(await fiberlbState()).toBe('inactive');

@@ -28,7 +28,7 @@ describe('a service', () => {
     await lab('fault', 'node02', 'fail', 'plasmavmc');
     await onHost('node02', 'systemctl', 'restart', '--no-block', 'plasmavmc');
     await session.until(pattern`${downOn('PlasmaVMC', 'node02', '/var/lib/plasmavmc is full')}`);
-    await session.until(pattern`${FIRST_STEP}free space on \/var\/lib\/plasmavmc: plasmavmc on node02`);
+    await session.until(pattern`${FIRST_STEP}free up space in \/var\/lib\/plasmavmc: plasmavmc on node02`);
     const status = await waitForStatusHeadline(
       operator,
       pattern`${downOn('PlasmaVMC', 'node02', '/var/lib/plasmavmc is full')}`,

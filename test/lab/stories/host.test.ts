@@ -28,7 +28,7 @@ const diskFaults = [
     fault: 'has no inodes left',
     faultScript: `rm -r ${dataFolder}; mkdir -p ${symlinkTarget}; mount -t tmpfs -o nr_inodes=3 tmpfs ${symlinkTarget}
       touch ${symlinkTarget}/small1 ${symlinkTarget}/small2; ln -s ${symlinkTarget} ${dataFolder}`,
-    remedy: `delete small files on ${symlinkTarget}`,
+    remedy: `delete small files in ${symlinkTarget}`,
     repairScript: `rm ${symlinkTarget}/small?`,
   },
   {
@@ -36,7 +36,7 @@ const diskFaults = [
     fault: 'has no inodes left',
     // The folder itself uses one inode.
     faultScript: `mount -t tmpfs -o nr_inodes=3 tmpfs ${dataFolder}; touch ${dataFolder}/small1 ${dataFolder}/small2`,
-    remedy: `delete small files on ${dataFolder}`,
+    remedy: `delete small files in ${dataFolder}`,
     repairScript: `rm ${dataFolder}/small?`,
   },
   {

@@ -96,7 +96,7 @@ it("the reboot confirmation warns of an inhibitor, a timer's job, a manual job a
   expect(text).toContain('the job report is running on node01');
   expect(text).toContain('the job migration is running on node02');
   expect(text).toContain('dpkg is at work on node03');
-  expect(text).toMatch(/type node01/iu);
+  expect(text).toMatch(/type "node01"/iu);
   expect(text).not.toMatch(/patient|could not be read|at work on node0[12]/u);
 });
 
@@ -169,5 +169,5 @@ it('detects which node the console runs on and plans its reboot last, although a
   const text = await planReboot(screen);
   expect(text.match(/the console runs on \w+/gu)).toEqual(['the console runs on node01']);
   expect(text).toContain('3. node01 (this host)');
-  expect(text).toMatch(/type node01/iu);
+  expect(text).toMatch(/type "node01"/iu);
 });

@@ -82,7 +82,7 @@ X`,
     await session.until(pattern`failed, ${KILLED}`);
     await session.press('r');
     // Without a port and without Restart=, the unit may be a job.
-    const dialog = unwrapText(await session.until(/Type sync.*after the name/su));
+    const dialog = unwrapText(await session.until(/Type "sync".*after the name/su));
     expect(dialog).toContain(restartTitle('sync', NODE));
     await session.press(...'sync');
     await confirmDialog(session);

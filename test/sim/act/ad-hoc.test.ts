@@ -20,7 +20,7 @@ const SMALL_TERMINAL = { columns: 80, rows: 24 };
 const runAdHocCommand = async (screen: Screen, line: string): Promise<string> => {
   await screen.press('!', line);
   const text = await screen.press('enter');
-  await screen.press(/Type (.+?) to continue/u.exec(text)?.[1] ?? '');
+  await screen.press(/Type "(.+?)" to continue/u.exec(text)?.[1] ?? '');
   await confirmDialog(screen);
   return withoutLayout(text.slice(text.indexOf('Run `')));
 };

@@ -18,9 +18,11 @@ describe('an action', () => {
     const { exitCode, stdout } = await cluster.run('restart', 'chainfire@node02', '--dry-run', '--yes');
     expect(exitCode).toBe(0);
     expect(stdout).toMatch(pattern`^${restartTitle('chainfire', 'node02')}\n`);
-    expect(stdout).toMatch(/^ {2}quorum +holds for chainfire and flaredb: 3 votes now, 2 during the action/m);
-    expect(stdout).toMatch(/^ {2}runs +ssh node02 -- sudo -n systemctl restart -- chainfire\.service$/m);
-    expect(stdout).toMatch(/^ {2}effect +flaredb, .*iam/m);
+    expect(stdout).toMatch(
+      /^ {2}✓ Quorum will hold for chainfire and flaredb: 3 votes now, 2 during the action/m,
+    );
+    expect(stdout).toMatch(/^ {2}\$ ssh node02 -- sudo -n systemctl restart -- chainfire\.service$/m);
+    expect(stdout).toMatch(/^ {4}flaredb, .*iam.* will restart, too/m);
     expect(stdout).toMatch(/^could-run: restart chainfire@node02: .*nothing was sent$/m);
     expectNoActionRan(cluster);
   });
@@ -38,7 +40,7 @@ describe('an action', () => {
       recordsAtCommands: [1, 1],
     });
     expect(stdout).toMatch(/^\d\d:\d\d:\d\d {2}fiberlb@node02 {2}running +sudo -n systemctl restart/m);
-    expect(stdout).toMatch(/\nsucceeded after 0:\d\d: restart fiberlb@node02: /);
+    expect(stdout).toMatch(/\nsucceeded: restart fiberlb@node02: /);
     expect(await readUnitProperty(cluster, 'node02', 'fiberlb', 'InvocationID')).not.toBe(before);
     expect(cluster.audit()).toMatchObject([
       { phase: 'intent', verb: 'restart', target: 'fiberlb@node02' },
@@ -81,7 +83,7 @@ describe('an action', () => {
     ['restart chainfire --all-at-once --yes', EXIT.notPermitted, /--yes is not enough for this/],
     ['stop chainfire@node02 --yes', EXIT.notPermitted, /--yes is not enough for this/],
     ['start node02 --yes', 2, /\nrefused: bring-up node02: nothing is down on node02; nothing was sent/],
-    ['start node02 --dry-run', 2, /^ {2}refused +nothing is down on node02$/m],
+    ['start node02 --dry-run', 2, /^(?![\s\S]*Refused)[\s\S]*\nrefused: .*: nothing is down on node02;/],
     ['restart --yes', EXIT.usage, /^[^\n]*restart needs a target/],
     [
       'restart chainfire --yes',
@@ -150,7 +152,7 @@ describe('an action', () => {
     expect(parseJsonLines(wrongName.stdout)[0]).toMatchObject({ kind: 'plan', risk: { kind: 'quorum' } });
     const exitCodeAfterTyping = async (text: string): Promise<number> => {
       const screen = await cluster.open([...restart, '--yes']);
-      await screen.until('This breaks the quorum. Type chainfire to continue:');
+      await screen.until('This would break the quorum. Type "chainfire" to continue:');
       await screen.press(`${text}\n`);
       return cluster.clock.resolve(screen.exited);
     };
@@ -164,8 +166,8 @@ describe('an action', () => {
     const cluster = simulate({ scenario: 'join-failure', speed: 10 });
     await untilUnitState(cluster, 'node03', 'flaredb-cluster-join', 'failed');
     const { exitCode, stdout } = await cluster.run('restart', 'flaredb-cluster-join@node03', '--yes');
-    expect(stdout).toMatch(/ {2}runs +ssh .*systemctl restart --no-block -- flaredb-cluster-join/);
-    expect(stdout).toMatch(/\nsucceeded after 0:\d\d: .*done in .*exit 0/);
+    expect(stdout).toMatch(/ {2}\$ ssh .*systemctl restart --no-block -- flaredb-cluster-join/);
+    expect(stdout).toMatch(/\nsucceeded: .*done in .*exit 0/);
     expect(exitCode).toBe(0);
   });
 

@@ -133,6 +133,6 @@ it('a restart plan warns of the start limit after four starts in 5 minutes, but 
   expect(await dryRunOutput()).not.toMatch(/^ *limit /mu);
   await onNode('node03', 'sudo -n systemctl restart fiberlb');
   expect(await dryRunOutput()).toMatch(
-    /^ *limit +fiberlb@node03 was started 4 times in 5 min: if this start fails/mu,
+    /^ *! fiberlb@node03 was started 4 times in 5 min: if this start fails/mu,
   );
 });

@@ -36,7 +36,7 @@ it('the keys in docs/incident.md diagnose and fix a lost quorum, and the report 
 
   await press(
     'F',
-    pattern`Fix the cluster[\s\S]*impact[\s\S]*start flaredb, iam on node02[\s\S]*systemctl[\s\S]*${READY_FOR_YES}`,
+    pattern`Fix: run 4 steps[\s\S]*would be regained[\s\S]*start flaredb, iam on node02[\s\S]*systemctl[\s\S]*${READY_FOR_YES}`,
   );
   expect(await screen.press('y')).toMatch(/Press Ctrl-Y to confirm/u);
   expect(audit()).toEqual([]);
@@ -51,8 +51,13 @@ it('the keys in docs/incident.md diagnose and fix a lost quorum, and the report 
   await press(':how it began', /PAST/u);
   await press(':now', / live$/mu);
   const report = (await run('report', '--since', '3h')).stdout;
-  expect(report).toMatch(pattern`${LOST_QUORUM}[\s\S]*Action: fix the cluster[\s\S]*rerun`);
+  expect(report).toMatch(
+    pattern`${LOST_QUORUM}[\s\S]*Action: fix the cluster[\s\S]*restart chainfire@node02`,
+  );
   expect(report).not.toContain('ran sudo systemctl');
   expect(report).not.toContain('Detected: chainfire on node01');
-  expect((await run('audit', '--since', '2h')).stdout).toContain('chainfire@node03');
+  expect(report).not.toMatch(/Screenshots|rerun/u);
+  expect((await run('audit', '--since', '2h', '--verb', 'restart')).stdout).toContain(
+    'restart chainfire@node03',
+  );
 });

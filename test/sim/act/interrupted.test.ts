@@ -84,7 +84,7 @@ describe('the lease note of another operator who restarts a member of the quorum
     await confirmDialog(screen);
     await screen.until(/bob on jump2/u);
     await screen.press('r');
-    await screen.until(/Type chainfire/u);
+    await screen.until(/Type "chainfire"/u);
     await onNode('node01', writeNoteForNode02.replace('id=x', 'id=y'));
     await screen.press('chainfire');
     await confirmDialog(screen);

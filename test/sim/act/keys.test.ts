@@ -34,9 +34,9 @@ it('after a confirmed stop of a service, start restores only that unit, and brin
   expect(stopConfirmation).toContain('node02$ sudo -n systemctl stop -- chainfire.service');
   expect(stopConfirmation).toContain('flaredb, iam and 3 boot steps stop');
   expect(stopConfirmation).toContain('To undo: bring up node02, or start only chainfire');
-  expect(stopConfirmation).toContain('holds for chainfire and flaredb: 3 votes now and 2 afterwards');
+  expect(stopConfirmation).toContain('will hold for chainfire and flaredb: 3 votes now and 2 afterwards');
   await cluster.clock.advance(1000);
-  expect(await screen.press('y', 'enter', 'ctrl-y')).toMatch(/type chainfire to go on/iu);
+  expect(await screen.press('y', 'enter', 'ctrl-y')).toMatch(/type "chainfire" to continue/iu);
   await screen.press('esc');
   expectNoActionRan(cluster);
 
@@ -106,10 +106,8 @@ it('reruns a failed first-boot step when confirmed, but not when cancelled', asy
   await screen.press('5');
   await screen.until(new RegExp(`flaredb-cluster-join +\\S+ +${failedWithExit(1)}`, 'u'));
   const confirmation = withoutLayout(await screen.press('n', 'r', 'tab'));
-  expect(confirmation).toContain(
-    'first ssh node03 -- sudo -n systemctl reset-failed -- flaredb-cluster-join',
-  );
-  expect(confirmation).toContain('runs ssh node03 -- sudo -n systemctl restart --no-block -- flaredb-clu');
+  expect(confirmation).toContain('$ ssh node03 -- sudo -n systemctl reset-failed -- flaredb-cluster-join');
+  expect(confirmation).toContain('$ ssh node03 -- sudo -n systemctl restart --no-block -- flaredb-clu');
   expect(await screen.press('n')).not.toContain('Rerun flaredb-cluster-join');
   expectNoActionRan(cluster);
   await screen.press(...paletteKeys('rerun'));

@@ -59,7 +59,11 @@ it.each([
 
   setSshState(store, { state: 'up', sinceMs: 0 });
   await waitFor(() => expect(refusalsIn(store)).toEqual([]));
-  expect(store.getState().ui.dialog).toMatchObject({ typed: '', update: 'allowed' });
+  expect(store.getState().ui.dialog).toMatchObject({
+    typed: '',
+    update: 'allowed',
+    pastRefusal: expect.stringContaining('timed out'),
+  });
   expect(effects.filter(({ kind }) => kind.startsWith('run'))).toEqual([]);
 
   setSshState(store, { state: 'failed', sinceMs: 0, failure: REFUSED });

@@ -149,7 +149,7 @@ test('the kind of fault is correct only if the first cause or its clues name it 
 });
 
 test('the advice "check the firewall" scores as helpful for a blocked port but not for a stopped unit, and a proposed restart only if running it helped', () => {
-  const step = 'next check the firewall of node03 (manual)';
+  const step = 'next check the firewall of node03';
   expect(scoreHeader({ kind: 'port' }, step).doesStepHelp).toBe(true);
   expect(scoreHeader({ kind: 'stop' }, step).doesStepHelp).toBe(false);
   expect(scoreHeader({ kind: 'stop' }).doesStepHelp).toBeUndefined();

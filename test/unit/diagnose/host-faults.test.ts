@@ -173,7 +173,9 @@ describe('a full disk under a running service', () => {
     );
     const cluster = evaluateWorld(world);
     expect(cluster.headline.sentence).toBe(degradedSentence('IAM', 'node02', '/var/lib/iam is full'));
-    expect(nextSteps(cluster).map(({ message }) => message)).toEqual(['free space on /var/lib/iam: node02']);
+    expect(nextSteps(cluster).map(({ message }) => message)).toEqual([
+      'free up space in /var/lib/iam on node02',
+    ]);
   });
 
   /** Evaluates three nodes, of which node02 has a file system at this mount point that is full by default. */
@@ -352,7 +354,7 @@ describe('a nearly full file system', () => {
       expect(headline).toMatchObject({
         verdict: 'degraded',
         sentence: `${mount} is nearly full on node02.`,
-        remedy: `free space in ${mount} on node02`,
+        remedy: `free up space in ${mount} on node02`,
       });
       expect([causes, counts.degraded]).toEqual([[], 0]);
     },

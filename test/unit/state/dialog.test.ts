@@ -72,7 +72,7 @@ describe('a dialog that requires a reason', () => {
     typeText(store, 'chainfire');
     press(store, ['enter']);
     press(store, ['enter']);
-    expect(noticeOf(store)).toBe('type chainfire to go on');
+    expect(noticeOf(store)).toBe('type "chainfire" to continue');
     typeText(store, 'chainfire');
     press(store, ['enter']);
     expect(noticeOf(store)).toContain('Press Ctrl-Y to confirm');

@@ -62,9 +62,9 @@ test('the events view lists each operator action once, newest first, with its op
   });
   store.dispatch({ kind: 'loaded', data: { manualActions: [manualAction] } });
   expect(operatorActions()).toEqual([
-    'restart chainfire@node02 runs, by this console',
+    'restart chainfire@node02 running, by this console',
     'restart iam@node02 by alice with sudo on the node',
-    'restart iam@node02 failed, by mara: restart iam@node02: 2 of 2',
+    'restart iam@node02 failed, by mara: 2 of 2',
     'restart iam@node02 no result was recorded, by mara',
   ]);
   expect(rows()).toHaveLength(rowsBefore + 4);

@@ -73,13 +73,13 @@ describe('a confirmation', () => {
   it('the confirmation of a safe restart shows user impact, quorum, effect and main command, and Tab reveals the other commands', () => {
     const { text, press } = mount(createStoreFrom(openConfirmation('healthy', RESTART_COMMANDS).state));
     expect([...text().matchAll(/^ │ (.*?) *│$/gmu)].map(([, line]) => line)).toEqual([
-      '  No impact is expected.',
-      '  Quorum holds for chainfire and flaredb: 3 votes now, 2 during the action',
-      '  and 3 afterwards; 2 needed',
-      '  flaredb, iam and 3 boot steps restart, too. It takes about 36 s.',
+      '✓ No impact is expected.',
+      '✓ Quorum will hold for chainfire and flaredb: 3 votes now, 2 during the',
+      '  action and 3 afterwards; 2 needed',
+      '  flaredb, iam and 3 boot steps will restart, too. It takes about 36 s.',
       '  node01$ sudo -n systemctl restart -- chainfire.service',
     ]);
-    expect(press('\t')).toMatch(/first +ssh node01 .*reset-failed.* runs +ssh node01/su);
+    expect(press('\t')).toMatch(/\$ ssh node01 .*reset-failed.* \$ ssh node01/su);
   });
 
   it('a confirmation keeps the user impact, hazards, votes and command visible at 80×24 despite many side effects', () => {
@@ -93,7 +93,7 @@ describe('a confirmation', () => {
       })),
     };
     expect(mount(createStoreFrom(withUi(state, { dialog: { ...dialog, plan } }))).text()).toMatch(
-      /! Meanwhile: New VMs.*! one.*! two.*LOST for chainfire.*more lines.*node01\$.*Type chainfire/su,
+      /! The temporary effect would be: New VMs.*! one.*! two.*LOST for chainfire.*more lines.*node01\$.*Type "chainfire"/su,
     );
   });
 
@@ -162,17 +162,19 @@ describe('a confirmation', () => {
     expect(runEffects).toEqual([]);
   });
 
-  it('a confirmation is described in full for a screen reader, with one line for each label', () => {
+  it('a confirmation is described in full for a screen reader, with its warnings and commands named', () => {
     const { state, dialog } = openConfirmation('node-lost', RESTART_COMMANDS);
     expect(describeDialog(state, dialog).slice(1, -1)).toEqual([
       'Restart chainfire on node01?',
-      `users, ${CONTROL_PLANE_FAILS}`,
-      expect.stringMatching(/^quorum, LOST for chainfire and flaredb: 2 votes now, 1 during the action/u),
-      expect.stringMatching(/^effect, flaredb, /u),
-      'state, ok, leader',
-      expect.stringMatching(/^first, ssh node01 .* iam-initial-setup\.service$/u),
-      'runs, ssh node01 -- sudo -n systemctl restart -- chainfire.service',
-      'This breaks the quorum. Type chainfire to continue:',
+      `Warning: The temporary effect would be: ${CONTROL_PLANE_FAILS}`,
+      expect.stringMatching(
+        /^Warning: Quorum would be LOST for chainfire and flaredb: 2 votes now, 1 during the action/u,
+      ),
+      expect.stringMatching(/^flaredb, /u),
+      'State: ok, leader',
+      expect.stringMatching(/^Command: ssh node01 .* iam-initial-setup\.service$/u),
+      'Command: ssh node01 -- sudo -n systemctl restart -- chainfire.service',
+      'This would break the quorum. Type "chainfire" to continue:',
     ]);
   });
 
@@ -182,7 +184,7 @@ describe('a confirmation', () => {
     const red = { color: 'red' };
     const styles = { ...plain.styles, degraded: red, late: red, down: red, blocked: red, alarm: red };
     const text = textOf(<Confirm dialog={dialog} />, state, { columns: 100, theme: { ...plain, styles } });
-    expect(text).toContain('Type node01 to continue');
+    expect(text).toContain('Type "node01" to continue');
     const [title, ...lines] = text.split('\n');
     expect(title).toContain('\u001b[31m╔═');
     const textInFrame = lines.slice(0, -1).join('\n').replaceAll('\u001b[31m║\u001b[39m', '');

@@ -81,6 +81,18 @@ describe('a forced command that only prints a message', () => {
   });
 });
 
+it.each([
+  ['only read-only commands are allowed', 'update plasmatop-read-only'],
+  ['bash: line 1: /usr/bin/cat: Resource temporarily unavailable', 'limits on processes'],
+])('exit code 126 is blamed on an old forced command only with its message (%s)', async (stderr, remedy) => {
+  const { connection } = await connectTo({
+    exec: (_, channel) => finishCommand(channel, 126, '', `${stderr}\n`),
+  });
+  expect(await takeSnapshot(connection, [], { clock: systemClock, ...RUN_OPTIONS })).toMatchObject({
+    failure: { summary: 'it does not run the commands', remedy: expect.stringContaining(remedy) as unknown },
+  });
+});
+
 it.each([false, true])(
   'strips an unterminated last line of a login script from command output (shared session: %s)',
   async (isShared) => {

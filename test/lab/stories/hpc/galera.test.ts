@@ -81,7 +81,7 @@ it('advises a Galera bootstrap after an orderly stop, and the fix starts the oth
   await onHost('node03', 'galera_new_cluster');
   // The step is shown at once, but F runs it only when the first member has proved healthy.
   await screen.until(/next +restart mariadb on node01.*F fix/u);
-  await pressAndConfirm(screen, 'F', 'Fix the cluster?');
+  await pressAndConfirm(screen, 'F', 'Fix: ');
   await untilClusterSize(3);
   expect(await sql('node01', 'show databases')).toContain('written_on_node03');
 });
@@ -105,7 +105,7 @@ it('advises a Galera bootstrap after a crash, while two members hang in their st
   for (const position of await onAllHosts('galera_recovery')) expect(position).toMatch(/position=\S+:\d+/u);
   await sh('node02', `sed -i 's/safe_to_bootstrap: 0/safe_to_bootstrap: 1/' ${GRASTATE}; galera_new_cluster`);
   await screen.until((text) => !FIND_MEMBER.test(text) && /restart mariadb on node0[13].*F fix/u.test(text));
-  await pressAndConfirm(screen, 'F', 'Fix the cluster?');
+  await pressAndConfirm(screen, 'F', 'Fix: ');
   await untilClusterSize(3);
 });
 

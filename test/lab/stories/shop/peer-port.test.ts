@@ -20,7 +20,7 @@ it("refuses to restart a member with --yes while another member's peer port is c
     'group.yaml': topology,
   });
   const healthyDryRun = await operator.run('restart', 'store@node01', '--dry-run');
-  expect(unwrapText(healthyDryRun.stdout)).toContain('why safe');
+  expect(unwrapText(healthyDryRun.stdout)).toContain('is safe, because');
 
   await sh(
     'node03',

@@ -37,7 +37,8 @@ it('reboots the three members of etcd in turn, each after the one before it is b
   const confirmation = unwrapText(
     await screen.until(
       (text) =>
-        /last working instance of redis.*Type node03/su.test(text) && !/hazard|not been checked/u.test(text),
+        /last working instance of redis.*Type "node03"/su.test(text) &&
+        !/hazard|not been checked/u.test(text),
     ),
   );
   await screen.press(...'node03');
@@ -76,7 +77,7 @@ it('the reboot confirmation warns of each service that may not start again', asy
     /nginx on node01 may not come back after the reboot: it is disabled/u,
     /nginx on node02 may not come back after the reboot: it is disabled/u,
     /etcd on node01 may not come back after the reboot: it is enabled only until then/u,
-    /Type \S+ to continue/u,
+    /Type "\S+" to continue/u,
   ];
   await expect.poll(() => warnings.filter((warning) => !warning.test(unwrapText(screen.text())))).toEqual([]);
 });

@@ -114,7 +114,7 @@ describe('the console on a cluster without a topology file', () => {
     const invocationId = await unitProperty('node02', 'nginx', 'InvocationID');
     await onHost('node02', 'systemctl', 'kill', '-s', 'STOP', 'nginx');
     await session.until(pattern`${FIRST_STEP}thaw nginx on node02`);
-    await pressAndConfirm(session, 'F', 'Fix the cluster');
+    await pressAndConfirm(session, 'F', 'Fix: ');
     await session.until(/1 step done in .*nothing is down/);
     expect(await unitProperty('node02', 'nginx', 'InvocationID')).toBe(invocationId);
   });
@@ -271,7 +271,7 @@ describe('the console on a cluster without a topology file', () => {
     await onHost('node03', 'rmdir', dump);
     await session.press('/', 'shop-b', 'enter');
     await session.press('r');
-    await session.until(/Type shop-backup.*after the name/su);
+    await session.until(/Type "shop-backup".*after the name/su);
     await pressAndConfirm(session, 'shop-backup', 'Run shop-backup on node03 now');
     await session.until(/rerun shop-backup@node03 +done in/);
     await session.until(healthyHeadline);

@@ -81,7 +81,7 @@ it('while the primary is powered off, a stale replica is not started without typ
   await lab('yank', leader);
   await session.until(new RegExp(`${NEXT_LABEL}  .*check power and network of ${leader}`, 'u'));
   await session.press(...paletteKeys(`start patroni ${replicas[0]}`));
-  expect(unwrapText(await session.until(/Type patroni/u))).toContain(
+  expect(unwrapText(await session.until(/Type "patroni"/u))).toContain(
     `${leader} was the last primary of patroni`,
   );
   await session.press('esc', 'F');
@@ -108,7 +108,7 @@ it("requires the typed name to run a timer's job that would start a stale replic
   await session.press('3', '/', ...'dump.timer', 'enter');
   await session.until(/dump\.timer +next/u);
   await session.press('r');
-  expect(unwrapText(await session.until(/Type dump/u))).toContain(
+  expect(unwrapText(await session.until(/Type "dump"/u))).toContain(
     `${leader} was the last primary of patroni`,
   );
   expect(operator.audit()).toEqual([]);
@@ -130,7 +130,7 @@ it('requires the typed name to start the former primary after a replica took ove
   await onHost(leader, 'systemctl', 'stop', PATRONI);
   await session.until(/patroni .*2 of 3/iu);
   await session.press(...paletteKeys(`start patroni ${leader}`));
-  expect(unwrapText(await session.until(/Type patroni/u))).toContain(
+  expect(unwrapText(await session.until(/Type "patroni"/u))).toContain(
     `without the latest writes of ${leader}`,
   );
 });

@@ -18,7 +18,7 @@ it("an operator can do daily tasks in one console: find a busy process, run a ti
   await session.press('3', '/', 'backup.timer', 'enter');
   await session.until(/backup\.timer +next in /u);
   await session.press('r');
-  await session.until(/Type backup.*after the name/su);
+  await session.until(/Type "backup".*after the name/su);
   await pressAndConfirm(session, 'backup', 'Run backup on node01 now');
   await session.until(/backup@node01 +done in/u);
   await sh('node01', 'test -e /run/backup-done');
@@ -44,7 +44,7 @@ it('shows versions, and finds what needs a restart, a reload or a reboot after a
   await session.press('/', 'restart', 'enter');
   await session.press('r');
   // No instance has started with the new program yet, so the restart needs the name.
-  await session.until(/Type php8\.2-fpm to continue.*after the name/su);
+  await session.until(/Type "php8\.2-fpm" to continue.*after the name/su);
   // A confirmation covers only the hazards that it has shown, so the files of both nodes must have been read.
   await session.until(/newer than the running process on node01, node02/u);
   await pressAndConfirm(session, 'php8.2-fpm', 'php8.2-fpm on 2 nodes');

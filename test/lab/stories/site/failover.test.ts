@@ -35,7 +35,7 @@ it('refuses to start the former primary with --yes, and reports two primaries as
   await session.press('F');
   await session.until(/needs your decision: postgresql on node03 was a primary/u);
   await session.press('esc', ...paletteKeys('start postgresql node03'));
-  expect(unwrapText(await session.until(/Type postgresql/u))).toContain('second primary beside node02');
+  expect(unwrapText(await session.until(/Type "postgresql"/u))).toContain('second primary beside node02');
   await session.press('esc');
   expect(await operator.run('start', 'postgresql@node03', '--yes')).toMatchObject({
     exitCode: EXIT_NOT_CONFIRMED,

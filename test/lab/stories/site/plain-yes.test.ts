@@ -48,7 +48,7 @@ it('the rerun of a finished step needs the name, and shows its command, its resu
   );
   await sh('node03', 'systemctl enable --now schema-bootstrap');
   expect(await refusedPlan(operatorWithoutConfig(), 'restart', 'schema-bootstrap@node03')).toMatch(
-    /command touch \/run\/schema last run succeeded.* node03 runs postgresql \(primary\)/u,
+    /Command: touch \/run\/schema Last run: succeeded.* node03 runs postgresql \(primary\)/u,
   );
 });
 
@@ -75,7 +75,7 @@ it('the fix starts a stopped balancer, and leaves a failed job and an unrelated 
   await sh('node03', 'systemctl stop supervisor');
   await sh('node01', 'systemctl stop haproxy');
   await session.until(/next +\w+ haproxy on node01.*F fix/u);
-  await pressAndConfirm(session, 'F', 'Fix the cluster?');
+  await pressAndConfirm(session, 'F', 'Fix: ');
   await session.until(/left alone/u);
   expect(await unitProperty('node01', 'haproxy', 'ActiveState')).toBe('active');
   expect(await sh('node03', 'cat /run/charged; systemctl is-active supervisor')).toBe('once\ninactive');
@@ -142,7 +142,7 @@ it('unknown software that listens needs the name, and its rollout waits for the 
   const session = await operator.open(160, 40);
   await session.until(/store on 2 nodes is healthy/u);
   await session.press('r');
-  await session.until(/Type store.*after the name/su);
+  await session.until(/Type "store".*after the name/su);
   await session.press(...'store');
   await confirmDialog(session);
   await session.until(/0 of its 1 peer connection/u);
@@ -186,7 +186,7 @@ it('the fix reaches the second node while a unit on the first one waits for it',
   });
   const session = await operator.open(160, 40);
   await session.until((text) => /cause .*node01, node02/u.test(text) && text.includes('F fix'));
-  await pressAndConfirm(session, 'F', 'Fix the cluster?');
+  await pressAndConfirm(session, 'F', 'Fix: ');
   for (const node of members)
     await expect.poll(() => unitProperty(node, 'member', 'ActiveState')).toBe('activating');
   for (const node of members) await sh(node, 'touch /run/all-there');

@@ -64,7 +64,7 @@ it('a rolling restart warns without the rights to drain, and fails no request wi
   for (const node of ['node01', 'node02'] as const)
     await addDropIn(node, 'php8.2-fpm', '[Service]\nExecStopPost=sleep 4');
   const { stdout } = await operator.run('restart', 'php8.2-fpm', '--rolling', '--confirm', 'php8.2-fpm');
-  expect(stdout).toMatch(/^succeeded .*; none of \d+ requests to haproxy failed$/mu);
+  expect(stdout).toMatch(/^succeeded: .*; none of \d+ requests to haproxy failed$/mu);
   expect([await serverStatus('node01'), await serverStatus('node02')]).toEqual(['UP', 'UP']);
   expect(operator.audit()).toContainEqual(
     expect.objectContaining({ phase: 'intent', drains: ['web/node02 in haproxy on node01'] }),

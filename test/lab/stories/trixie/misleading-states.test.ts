@@ -83,7 +83,7 @@ it('continues a rollout with the next node after a soft reboot', async () => {
   const session = await operator.open();
   await session.until(pattern`${IS_HEALTHY}`);
   await session.press('B');
-  await session.until(/Type node01 to continue.*after the name/su);
+  await session.until(/Type "node01" to continue.*after the name/su);
   await pressAndConfirm(session, 'node01', 'Run soft on 2 nodes');
   await expect
     .poll(() => operator.audit().find(({ phase }) => phase === 'outcome'))

@@ -9,8 +9,16 @@ it('the plan text groups safe changes by reason, and does not list a custom comm
   const customCommand = { ...REBOOT, name: 'upgrade', run: ['upgrade'] };
   const plan = planOn(smallCluster({ services: { app: {}, web: {} } }), 'run', 'node01', { customCommand });
   expect(safeTexts([plan])).toEqual([
-    'reboot of node01: each of its watched services is checked',
-    'restart of app and web on node01: a healthy instance remains on node02, and it listens on no port',
+    'The reboot of node01 is safe, because each of its watched services is checked.',
+    'The restart of app and web on node01 is safe, because a healthy instance remains on node02, and it listens on no port.',
   ]);
   expect(unprovedTexts([plan])).toEqual([]);
+});
+
+it('a rolling restart gives its reason once, although each step relies on another node', () => {
+  const cluster = smallCluster({ services: { web: {} } });
+  const plans = ['web@node01', 'web@node02'].map((target) => planOn(cluster, 'restart', target));
+  expect(safeTexts(plans)).toEqual([
+    'This is safe, because a healthy instance remains on node01 or node02, and it listens on no port.',
+  ]);
 });

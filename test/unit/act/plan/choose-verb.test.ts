@@ -174,7 +174,7 @@ describe('chooseVerb', () => {
         cluster.facts,
       );
     expect(startLimitNotes('fiberlb')).toMatchObject([
-      { text: 'the start limit of fiberlb is cleared first' },
+      { text: 'The start limit of fiberlb will be cleared first.' },
     ]);
     expect(startLimitNotes('iam')).toEqual([]);
   });

@@ -71,7 +71,7 @@ describe('the last working instance', () => {
       const { confirmationText, risk } = planOnNode01(verb, 'app', worldWith({}));
       expect([confirmationText, risk && riskTexts(risk).sentence]).toEqual([
         'app',
-        'This stops the last working instance of app.',
+        'This would stop the last working instance of app.',
       ]);
       expect(planOnNode01(verb, 'app', worldWith({}, { app: failed }))).toMatchObject({
         confirmationText: 'app',

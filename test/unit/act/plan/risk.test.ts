@@ -11,7 +11,7 @@ it.each<[Risk, RegExp]>([
   [{ kind: 'capability', titles: ['Orders', 'Search'] }, /interrupts? orders and search/u],
   [{ kind: 'system' }, /system/u],
   [{ kind: 'last-instance', titles: ['web'] }, /last .*instance of web/u],
-  [{ kind: 'stays-down' }, /redundancy|does not start/u],
+  [{ kind: 'stays-down' }, /redundancy|will not start/u],
   [{ kind: 'may-stay-down' }, /redundancy|may not start/u],
   [{ kind: 'hazard' }, /hazard|not known to be safe/u],
   [{ kind: 'unproved' }, /not known to be safe/u],

@@ -219,7 +219,7 @@ describe('uncertain quorum forecasts', () => {
 
   it('the quorum forecast is uncertain for a group that has nothing but a port check', () => {
     expect(uncertainForecastText(planOnMember(groupOf(PORT_CHECKS, [{}, {}, {}])))).toBe(
-      'NOT SURE for db: 3 votes now, 2 during the action and 3 afterwards; 2 needed; no check reports the voting members',
+      'Quorum is UNCERTAIN for db: 3 votes now, 2 during the action and 3 afterwards; 2 needed; no check reports the voting members',
     );
   });
 

@@ -97,7 +97,7 @@ describe('the order of a rollout', () => {
     expect(confirmationLines).toContain(
       '1. node03 (isolated leader)  2. node02 (follower)  3. node01 (leader)',
     );
-    expect(confirmationLines).toContain('two leaders: these votes are not from one cluster');
+    expect(confirmationLines).toContain('chainfire has two leaders: these votes are not from one cluster');
   });
 
   it('a rolling restart keeps the requested order for healthy instances that belong to no quorum group', () => {

@@ -42,7 +42,9 @@ it('a rollout stops waiting for a timer job when it is aborted, but not when it 
       }
     },
   });
-  expect((await cluster.rollouts.execute(withJobs(cluster.plan()))).message).toMatch(/^aborted; none done/u);
+  expect((await cluster.rollouts.execute(withJobs(cluster.plan()))).message).toMatch(
+    /^aborted; node02: .*; not started node03, node01/u,
+  );
   expect(abortFlags).toEqual([false, true]);
 });
 

@@ -62,7 +62,7 @@ describe('the text of a failed command', () => {
   it('when stderr has a sudo warning before a systemctl error, the message reports the systemctl error', () => {
     const stderrWithWarning = 'sudo: Rechner node02 unbekannt\nJob for fiberlb.service failed.\n';
     expect(summaryOfFailure('fiberlb@node02', 1, stderrWithWarning)).toContain(
-      'Job for fiberlb.service failed. – read its log',
+      'Job for fiberlb.service failed. – read the log of fiberlb',
     );
   });
 
@@ -95,7 +95,7 @@ describe('the text of a failed command', () => {
     [
       'hang-flaredb.err',
       1,
-      'exit 1: Job for flaredb.service failed because a timeout was exceeded. – read its log: journalctl -u fiberlb.service',
+      'exit 1: Job for flaredb.service failed because a timeout was exceeded. – read the log of fiberlb',
     ],
   ])(
     'the message of a failed command gives the error and a remedy for the recorded stderr %s',
@@ -106,7 +106,7 @@ describe('the text of a failed command', () => {
 
   it('the message of a failed restart warns that dependent units may stay stopped', () => {
     expect(summaryOfFailure('chainfire@node02', 1, recordedStderr('restart-chainfire-failing.err'))).toBe(
-      'exit 1: Job for chainfire.service failed because the control process exited with error code. – read its log: journalctl -u chainfire.service; 5 units that require it may stay stopped',
+      'exit 1: Job for chainfire.service failed because the control process exited with error code. – read the log of chainfire; 5 units that require it may stay stopped',
     );
   });
 

@@ -261,7 +261,7 @@ describe('a network path fault', () => {
     const cluster = evaluateWorld(world);
     expect(cluster.headline.cause).toMatch(/^node02 · its memory is used up · /u);
     expect(nextSteps(cluster).map(({ message }) => message)).toEqual([
-      'free memory on node02 (ps aux --sort -rss)',
+      'free up memory on node02 (ps aux --sort -rss)',
       'check the firewall in front of node02',
       expect.stringContaining('poll.timeout'),
     ]);

@@ -271,7 +271,7 @@ describe('the detected reason why a failed unit cannot start', () => {
       });
     expect(obstacleWithDisks(disk('/', 900_000), disk('/tmp', 0))).toEqual({
       why: '/tmp is full',
-      remedy: 'free space on /tmp',
+      remedy: 'free up space in /tmp',
     });
     expect(obstacleWithDisks(disk('/', 900_000), disk('/var/log', 500_000, 0))?.why).toBe(
       '/var/log has no inodes left',
@@ -343,9 +343,9 @@ describe('the detected reason why a failed unit cannot start', () => {
       remedy: 'raise MemoryMax= of shop.slice',
     });
     const first = (memory: UnitMemory) => obstacleOrGuess(makeUnit('iam', { ...killed, memory }), [])?.remedy;
-    expect(first({})).toMatch(/^free memory on its node/u);
-    expect(first({ limit: 64 * 1024 ** 2 })).toBe('raise MemoryMax=, or free memory on its node');
-    expect(first({ limit: 64 * 1024 ** 2, peak: 9 * 1024 ** 2 })).toMatch(/^free memory on its node/u);
+    expect(first({})).toMatch(/^free up memory on its node/u);
+    expect(first({ limit: 64 * 1024 ** 2 })).toBe('raise MemoryMax=, or free up memory on its node');
+    expect(first({ limit: 64 * 1024 ** 2, peak: 9 * 1024 ** 2 })).toMatch(/^free up memory on its node/u);
   });
 
   test('an "address already in use" line is ignored if logged by an earlier run, by systemd or by an active unit', () => {

@@ -10,6 +10,7 @@ import { changeEvents } from '../../../../src/history/incident/change-events.ts'
 import { systemClock } from '../../../../src/lib/clock.ts';
 import { parseRecords } from '../../../../src/logs/journal-record.ts';
 import { changesCollector, parseNodeChanges } from '../../../../src/observe/software/changes.ts';
+import { withoutSecrets } from '../../../../src/observe/sudo/sudo-arguments.ts';
 import { sudoLogCollector } from '../../../../src/observe/sudo/sudo-log.ts';
 import { collectorOn } from '../../../helpers/collector.ts';
 
@@ -47,7 +48,7 @@ it('lists the changes by time, without passwords and without read-only commands'
       "shop-agent removed",
       "root ran sudo dpkg -i /tmp/p1.0.deb",
       "root ran sudo dpkg -i /tmp/p1.1.deb",
-      "root ran sudo sudo … /usr/bin/systemctl …",
+      "root ran sudo sudo … /usr/bin/systemctl stop …",
       "root ran sudo env …",
       "root ran sudo sysctl …",
       "root ran sudo touch /tmp/x",
@@ -61,6 +62,22 @@ it('lists the changes by time, without passwords and without read-only commands'
       "root ran sudo systemctl restart nginx",
     ]
   `);
+});
+
+it.each([
+  ['nginx -s quit', 'nginx … quit'],
+  ['pg_ctlcluster 15 main stop', 'pg_ctlcluster … stop'],
+  ['patronictl pause --wait', 'patronictl pause …'],
+  ['redis-cli -a hunter FLUSHALL', 'redis-cli … FLUSHALL'],
+  ['supervisorctl stop worker', 'supervisorctl stop worker'],
+  ['docker compose down', 'docker compose down'],
+  ['docker login -p hunter', 'docker …'],
+  ['docker exec db set-password stop hunter', 'docker … stop …'],
+  ['unlock-vault hunter', 'unlock-vault …'],
+  ['vault-tool start hunter', 'vault-tool start …'],
+])('keeps the subcommand of a sudo command, but no word that may be a password (%s)', (command, expected) => {
+  const [program = '', ...args] = command.split(' ');
+  expect(withoutSecrets(program, args)).toBe(expected);
 });
 
 it("keeps the change of a unit's drop-in file when 900 other files change afterwards", () => {
@@ -89,7 +106,7 @@ it('parses rpm and dpkg logs despite time zones and NUL bytes, and corrects the 
 });
 
 it.each([
-  ['redis-cli config set masterauth hunter2', 'redis-cli …'],
+  ['redis-cli config set masterauth hunter2', 'redis-cli config set …'],
   ['htpasswd -b /etc/nginx/users mara hunter2', 'htpasswd … /etc/nginx/users …'],
   ['systemctl set-environment KEY=hunter2', 'systemctl …'],
   ['ip link set nosuch alias hunter2', 'ip link set …'],
@@ -101,7 +118,7 @@ it.each([
   ['service nginx login hunter2', 'service nginx …'],
   ['service nginx restart hunter2', 'service nginx restart …'],
   ['echo /hunter2+abc', 'echo …'],
-  ['snap set vault token hunter2', 'snap …'],
+  ['snap set vault token hunter2', 'snap set …'],
   ['systemctl stop --message hunter2 nginx', 'systemctl stop …'],
   ['pkill -f hunter2', 'pkill …'],
   ['pkill -STOP etcd', 'pkill -STOP etcd'],

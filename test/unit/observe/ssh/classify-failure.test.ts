@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { sshFailureText } from '../../../../src/diagnose/reasons/ssh-text.ts';
 import type { SshFailureKind } from '../../../../src/model/observation.ts';
 import { classifyConnection } from '../../../../src/observe/ssh/classify-failure.ts';
 
@@ -56,6 +57,24 @@ describe('classifyConnection', () => {
     ['', 'closed'],
   ])('classifies the message %j as %s', (text, kind) => {
     expect(classifyConnection(text).kind).toBe(kind);
+  });
+
+  it.each([
+    ['command-line: line 0: Bad configuration option: nosuch', 'ssh rejects its configuration', 'ssh_config'],
+    [
+      'unix_listener: cannot bind to path /tmp/x: Read-only file system',
+      'this host has no place for the ssh sockets',
+      'TMPDIR',
+    ],
+    [
+      'Unable to negotiate with 10.0.0.1 port 22: no matching cipher found.',
+      'the handshake fails',
+      'algorithm',
+    ],
+  ])('blames the configuration of ssh only if ssh rejects it (%s)', (stderr, text, remedy) => {
+    const failure = classifyConnection(stderr);
+    expect(sshFailureText(failure)).toBe(text);
+    expect(failure.remedy).toContain(remedy);
   });
 
   it.each([

@@ -119,6 +119,8 @@ describe('an incident report', () => {
       | --- | --- | --- | --- | --- |
       | 20:54:54 | mara | restart chainfire@node02 | no \\| \\<b\\>votes\\</b\\> | recovered in 6 s |
 
+      ## Open questions
+
       More actions may be in the audit log of another host or account, or in the sudo log of a node.
 
       ### Why did it happen?
@@ -175,6 +177,52 @@ describe('an incident report', () => {
     const text = markdownOf(withOperatorActions(outage, [rollout, ...steps]));
     expect(text.match(/(?<=just before: ).*/gu)).toEqual(['restart chainfire on 2 nodes, by mara.']);
     expect(text).toContain('| First known action | none |');
+  });
+
+  const reportOf = (...incidents: readonly Incident[]): string =>
+    toMarkdown(
+      reportBlocks(
+        'Report',
+        incidents.map((incident) => ({ incident, evidence: [], screens: [] })),
+        0,
+      ),
+    );
+
+  /** iam is down on node01 from about second 22 to second 32. */
+  const interruption = incidentOf(HEALTHY_PHASE, refusingPhase(10, 'iam@node01'), HEALTHY_PHASE);
+  const restartAt = (seconds: number, outcome = 'done') =>
+    restartAction('iam on 2 nodes', seconds, {
+      end: { atMs: timeAtSecond(seconds + 15), outcome, detail: '2 of 2' },
+    });
+
+  it('the interruptions of a planned restart are one row of the report, and no incidents', () => {
+    const planned = withOperatorActions(interruption, [restartAt(19)]);
+    const text = reportOf(planned, planned);
+    expect(text).toContain('recorded no incident');
+    expect(text.match(/^\| [\d:]+ \|.*$/gmu)).toEqual([
+      expect.stringMatching(/restart iam on 2 nodes, by mara \| \d+ s \| IAM is down on node01.*2 of 2/u),
+    ]);
+  });
+
+  it.each([
+    ['began after the fault', interruption, restartAt(29)],
+    ['failed', interruption, restartAt(19, 'failed')],
+    ['was a stop', interruption, { ...restartAt(19), verb: 'stop' }],
+    [
+      'was followed by a long outage',
+      incidentOf(HEALTHY_PHASE, refusingPhase(90, 'iam@node01'), HEALTHY_PHASE),
+      restartAt(19),
+    ],
+  ])('a fault is reported as an incident if the action during it %s', (_, incident, action) => {
+    const text = reportOf(withOperatorActions(incident, [action]));
+    expect(text).toContain('The incident lasted');
+    expect(text).not.toContain('Planned');
+  });
+
+  it('a report of several incidents lists each change once, and asks its questions once', () => {
+    const text = reportOf(outage, outage);
+    expect(text.match(/\| chainfire\.toml changed \|/gu)).toHaveLength(1);
+    expect(text.match(/Why did it happen/gu)).toHaveLength(1);
   });
 
   it('an incident report adds UTC offsets to local times that occur twice at the end of summer time', () => {
