@@ -13,8 +13,8 @@ blindSpots:
   clients: >-
     whether it accepts clients is unknown, so only its port is checked. Remedy: let pg_hba.conf ask the user
     plasmatop for a password; then run "plasmatop discover"
-limitations: how far a standby that receives WAL lags behind
-# With update_process_title=off, a standby has no role and nothing is a fault.
+limitations: how far a replica that receives WAL lags behind
+# With update_process_title=off, a replica has no role and nothing is a fault.
 titles:
   program: postgres
   roles:
@@ -28,22 +28,22 @@ titles:
     - kind: no-wal
       has: '^postgres: (?:\S+: )?startup +waiting for [0-9A-F]{24}$'
       excludes: *streaming
-      message: the standby does not stream, and waits for its next WAL segment
-      impact: Unless an archive supplies that segment, reads from the standby return old data.
-      remedy: read in PostgreSQL's log why the standby can neither stream nor restore
+      message: the replica does not stream, and waits for its next WAL segment
+      impact: Unless an archive supplies that segment, reads from the replica return old data.
+      remedy: read in PostgreSQL's log why the replica can neither stream nor restore
       causedByPeer: true
     - kind: no-wal
       has: *recovering
       excludes: *streaming
-      message: the standby receives no WAL from a primary
-      impact: The standby misses all new writes, so reads from it return old data.
-      remedy: read in PostgreSQL's log why the standby cannot stream
+      message: the replica receives no WAL from a primary
+      impact: The replica misses all new writes, so reads from it return old data.
+      remedy: read in PostgreSQL's log why the replica cannot stream
       causedByPeer: true
     - kind: sync-wait
       has: '[)\]] [A-Za-z ]{3,40} waiting for [0-9A-F/]+$'
       message: commits wait for a synchronous standby
       impact: Writes hang.
-      remedy: bring back the standby, or change synchronous_standby_names
+      remedy: bring back the replica, or change synchronous_standby_names
       causedByPeer: true
     # A client chooses the names in its title, so these patterns begin after its address and reach to the end.
     - kind: lock-wait

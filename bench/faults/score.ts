@@ -1,5 +1,6 @@
 /** Compares the console's output with the user's experience. Pure. All times are in ms, on one clock. */
 
+import { knownSoftware } from '../../src/config/topology/known-software.ts';
 import { CAUSE_LABEL, NEXT_LABEL, pattern, patternWith } from '../../test/helpers/screen-text.ts';
 import { KINDS, type Kind } from './kinds.ts';
 
@@ -150,12 +151,14 @@ const blamedPlace = (header: Header): string => {
   return (cause?.split(' · ')[0] ?? headlineOf(header)).toLowerCase();
 };
 
+const titleOf = (unit: string): readonly string[] => [knownSoftware(unit)?.title?.toLowerCase() ?? []].flat();
+
 /**
- * Whether the text has a part of the unit's name, such as redis for redis-server@cart.service or sshd for ssh.service.
+ * Whether the text has a part of the unit's name, such as redis for redis-server@cart.service or sshd for ssh.service,
+ * or the title of its program. A headline has only the title.
  */
 const namesUnit = (text: string, unit: string): boolean =>
-  unit
-    .split(/[-@.]/u)
+  [...unit.split(/[-@.]/u), ...titleOf(unit)]
     .filter((word) => !/^(?:service|server|node|\d+)$/u.test(word))
     .some((word) => new RegExp(`\\b${word}d?\\b`, 'u').test(text));
 
@@ -173,11 +176,12 @@ const isUndecided = (header: Header): boolean => /not known yet|Trying again/u.t
 export const isRightAbout = (faults: readonly Fault[], header: Header): boolean =>
   !isGreen(header) && !isUndecided(header) && faults.some((fault) => namesPlace(blamedPlace(header), fault));
 
-/** The headline and the first cause with its clues, up to the next cause or the steps. */
+/** The headline and the first cause with its clues, up to the next cause or the steps. The headline may be that cause. */
 const firstCause = (header: Header): string => {
-  const [, first = ''] = header.lines
-    .join('\n')
-    .split(patternWith('mu')`^(?:${CAUSE_LABEL}|symptom|${NEXT_LABEL}) `);
+  const [beforeSteps = ''] = header.lines.join('\n').split(patternWith('mu')`^${NEXT_LABEL} `);
+  const [beforeCauses, first = beforeCauses] = beforeSteps.split(
+    patternWith('mu')`^(?:${CAUSE_LABEL}|symptom) `,
+  );
   return `${headlineOf(header)} ${first}`.replaceAll('\n', ' ');
 };
 

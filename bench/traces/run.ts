@@ -12,6 +12,7 @@ import {
 } from './files.ts';
 import { type Result, regressionsOf, storyLines, sumRow, TITLE_ROW, totalRows } from './report.ts';
 import { scoreOf, secondsOf } from './score.ts';
+import { createScreenCheck } from './screen-rules.ts';
 
 const storedNames = traceNames();
 const { flags, names } = readArguments(
@@ -29,11 +30,15 @@ const readOrRefuse = (name: string) => {
   }
 };
 
+const brokenScreenRules: string[] = [];
+
 /** Prints the result, unless the trace is set aside and was not asked for by its name. */
 const scoreTrace = (name: string): Result => {
   const trace = readOrRefuse(name);
   const { timeline, truth } = trace;
-  const seconds = secondsOf(trace);
+  const screen = createScreenCheck();
+  const seconds = secondsOf(trace, screen.check);
+  brokenScreenRules.push(...screen.brokenRules().map((text) => `${name}: ${text}`));
   const result = { name, score: scoreOf(seconds, timeline), isIncident: truth.causes.length > 0 };
   if (isSetAside(name) && !names.includes(name)) return result;
   console.log(sumRow(name, [result]));
@@ -51,6 +56,11 @@ const scoreAndCompare = (): void => {
   const results = (names.length > 0 ? names : storedNames).map(scoreTrace);
   const groups = Map.groupBy(results, ({ name }) => (isSetAside(name) ? 'set aside' : 'for tuning'));
   for (const [title, group] of groups) console.log(`\n${totalRows(title, group)}`);
+
+  if (brokenScreenRules.length > 0) {
+    console.error(`\nThese frames break a rule of the screen:\n${brokenScreenRules.join('\n')}`);
+    process.exitCode = 1;
+  }
 
   const accepted = readAcceptedScores();
   const problems = [

@@ -156,11 +156,12 @@ export const judge = (
   };
 };
 
-/** Replays the trace, and judges the header once for each second. */
-export const secondsOf = (trace: Trace): readonly Second[] => {
+/** Replays the trace, and judges the header once for each second. `onFrame` gets the state after each evaluation. */
+export const secondsOf = (trace: Trace, onFrame?: (state: AppState) => void): readonly Second[] => {
   const seconds: Second[] = [];
   let shown: AppState | undefined;
   for (const state of replay(trace.entries)) {
+    onFrame?.(state);
     shown ??= state;
     for (let atMs = Math.ceil(shown.nowMs / 1000) * 1000; atMs < state.nowMs; atMs += 1000)
       seconds.push(judge(headerState(shown).cluster, atMs, trace));

@@ -102,13 +102,18 @@ export const blindSpotSentence = (source: Source, hides: BlindSpot['hides']): st
 
 /** The blind spots of the whole cluster. Nodes with the same one share an entry. */
 export const clusterBlindSpots = (source: Source) => {
-  const allSpots = source.inventory.nodes.flatMap(({ name: node }) =>
-    listBlindSpots(source, node).map((spot) => ({ ...spot, node })),
-  );
+  // Without the opening words, a subject such as "errors in the logs" would read as something that was found.
+  const allSpots = source.inventory.nodes.flatMap(({ name: node }) => [
+    ...unreadableSubjectsOn(source, node).map((spot) => ({ ...spot, node, opening: 'Cannot check' })),
+    ...unrunnableChecksOn(source, node).map((spot) => ({ ...spot, node, opening: 'Cannot fully check' })),
+  ]);
   const groups = groupsOf(allSpots, ({ subject, why, remedy }) => [subject, why, remedy].join('\n'));
   return groups.map((group) => {
-    const { subject, why, remedy } = group[0];
+    const { opening, subject, why, remedy } = group[0];
     const nodes = [...new Set(group.map(({ node }) => node))];
-    return { text: `${subject} on ${nodesPhrase(nodes, source.inventory.nodes.length)}: ${why}`, remedy };
+    return {
+      text: `${opening} ${subject} on ${nodesPhrase(nodes, source.inventory.nodes.length)}: ${why}`,
+      remedy,
+    };
   });
 };

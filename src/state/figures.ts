@@ -16,6 +16,12 @@ import { type AppState, displayedData, type Figure, type Figures } from './state
 export const UNIT_FIGURES = ['memory', 'cpu', 'uptime', 'restarts'] as const;
 export const HOST_FIGURES = ['memory', 'cpu', 'disk'] as const;
 
+/** A share of failed requests from which the figure is red. */
+export const NOTABLE_ERROR_SHARE = 0.05;
+
+/** From this percentage on, a host's memory, CPU or disk counts as full. */
+export const FULL_PERCENT = 90;
+
 /** Aggregates figures. Most are summed; uptime is the minimum, durations the maximum, and errors the overall share. */
 export const aggregateFigures = (parts: readonly Figures[]): Figures => {
   const aggregate = (name: keyof Figures, combine = (one: number, other: number) => one + other) => {

@@ -7,7 +7,7 @@
 import { touchedUnits } from '../act/plan/conflicts.ts';
 import { detectorOf } from '../diagnose/detectors/list.ts';
 import type { NodeBoot } from '../diagnose/first-boot/boot-types.ts';
-import { steadyHeadline } from '../diagnose/incident/steady-headline.ts';
+import { heldTexts, steadyHeadline } from '../diagnose/incident/steady-headline.ts';
 import type { Plan } from '../model/action.ts';
 import { singleActionOf } from '../model/actions/rollouts.ts';
 import { verbs } from '../model/actions/verbs.ts';
@@ -130,11 +130,7 @@ export const withHeaderHistory = (before: AppState, state: AppState): AppState =
 export const headerState = oncePerState((state): AppState => {
   const { debouncedCluster: cluster = state.cluster, sentenceSource } = state;
   if (sentenceSource === undefined) return cluster === state.cluster ? state : { ...state, cluster };
-  const headline = {
-    ...cluster.headline,
-    sentence: sentenceSource.headline.sentence,
-    isUnexplained: undefined,
-  };
+  const headline = { ...cluster.headline, ...heldTexts(sentenceSource, cluster), isUnexplained: undefined };
   return { ...state, cluster: { ...cluster, headline, assessment: assessmentOf(cluster) } };
 });
 

@@ -25,6 +25,7 @@ import {
   selectedSubject,
   selectedUnit,
 } from './rows.ts';
+import { shownHealthOf } from './shown-health.ts';
 import { type AppState, displayedData, topFrame } from './state.ts';
 
 const joinNonEmpty = (...parts: readonly (string | undefined)[]): string =>
@@ -83,7 +84,7 @@ export const rowText = (state: AppState): string | undefined => {
 };
 
 const subjectText = (state: AppState, id: string | undefined): string | undefined => {
-  const { cluster } = displayedData(state);
+  const cluster = { ...displayedData(state).cluster, ...shownHealthOf(state) };
   const ref = parseResourceRef(id);
   switch (ref?.kind) {
     case 'step':

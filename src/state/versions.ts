@@ -45,14 +45,22 @@ const isNamedAfter = (packageName: string, unit: UnitName): boolean => {
   return unit.includes(stemOf(packageName)) || packageName.includes(stemOf(unit));
 };
 
+/** The version of the instance's first unit, unless its package is only a runtime. */
+const packageVersionOf = (state: AppState, instance: InstanceState) =>
+  unitVersionsOf(state, instance)
+    .slice(0, 1)
+    .flatMap(({ package: owner, unit, invocation }) => {
+      const isOfProcess = isUp(instance.unit) && invocation === instance.unit?.invocation;
+      return owner && isNamedAfter(owner.name, unit) ? { ...owner, isOfProcess } : [];
+    });
+
 /** The installed version of these instances: "1.22.1", or "mixed" if they differ. Empty if none is known. */
 export const versionText = (state: AppState, instances: readonly InstanceState[]): string => {
+  const packages = instances.flatMap((instance) => packageVersionOf(state, instance));
+  // Without a process, only the unit's launcher is known, which may be from another package, as pg_ctlcluster is.
+  const runningNames = new Set(packages.flatMap(({ name, isOfProcess }) => (isOfProcess ? name : [])));
   const [version = '', secondVersion] = new Set(
-    instances
-      .flatMap((instance) => unitVersionsOf(state, instance).slice(0, 1))
-      .flatMap((unit) =>
-        unit.package && isNamedAfter(unit.package.name, unit.unit) ? unit.package.version : [],
-      ),
+    packages.flatMap((one) => (runningNames.size === 0 || runningNames.has(one.name) ? one.version : [])),
   );
   return secondVersion === undefined ? upstreamVersion(version) : 'mixed';
 };

@@ -8,18 +8,35 @@ import { useViewport } from '../hooks/use-viewport.ts';
 import { groupsOf } from '../model/collections.ts';
 import type { NodeName } from '../model/inventory.ts';
 import { formatLatency } from '../model/text/durations.ts';
-import { HOST_FIGURES } from '../state/figures.ts';
+import { FULL_PERCENT, HOST_FIGURES, NOTABLE_ERROR_SHARE } from '../state/figures.ts';
 import { trendIdsOf } from '../state/pane/tabs.ts';
+import { shownHealthOf } from '../state/shown-health.ts';
 import type { AppState, Figures } from '../state/state.ts';
 import { isOneHost } from '../state/state.ts';
 import { drawnSamples, trendOf } from '../state/trends.ts';
 import type { ScopeProps } from './pane/fitted-table.tsx';
 import { Row, Stack } from './parts/boxes.tsx';
 import { Label } from './parts/text.tsx';
-import { curve, onTimeAxis, peakOf, type Series, serviceSeries, timeAxisText } from './sparkline.ts';
+import {
+  curve,
+  onTimeAxis,
+  peakOf,
+  type Series,
+  serviceSeries,
+  timeAxis,
+  timeAxisText,
+} from './sparkline.ts';
 import { GRAPHED_FIGURES, UNIT_COLUMNS } from './tree/columns.ts';
 
-type Chart = Series & { readonly name: string; readonly text: (value: number) => string };
+type Chart = Series & {
+  readonly name: string;
+  readonly text: (value: number) => string;
+  /** The curve is red while its newest value is at least this. */
+  readonly badFrom?: number;
+};
+
+const isBad = ({ values, badFrom = Infinity }: Chart): boolean =>
+  (values.findLast((value) => value !== undefined) ?? 0) >= badFrom;
 
 const hasValues = ({ values }: Series): boolean => peakOf(values) !== undefined;
 
@@ -27,6 +44,7 @@ const serviceCharts = (trend: readonly Figures[]): readonly Chart[] =>
   GRAPHED_FIGURES.map((name) => ({
     name,
     text: name === 'latency' ? formatLatency : UNIT_COLUMNS[name].text,
+    badFrom: name === 'errors' ? NOTABLE_ERROR_SHARE : undefined,
     ...serviceSeries(trend, name),
   })).filter(hasValues);
 
@@ -34,7 +52,13 @@ export const hostCharts = (state: AppState, node: NodeName): readonly Chart[] =>
   const trend = trendOf(drawnSamples(state), [`node:${node}`]);
   const text = (percent: number): string => `${percent} %`;
   const valuesOf = (name: keyof Figures) => onTimeAxis(trend.map((one) => one[name]));
-  return HOST_FIGURES.map((name) => ({ name, text, top: 100, values: valuesOf(name) })).filter(hasValues);
+  return HOST_FIGURES.map((name) => ({
+    name,
+    text,
+    top: 100,
+    badFrom: FULL_PERCENT,
+    values: valuesOf(name),
+  })).filter(hasValues);
 };
 
 const GAP = 2;
@@ -50,7 +74,7 @@ const CHART_TITLES: Readonly<Record<string, string>> = {
 
 type Props = { readonly charts: readonly Chart[]; readonly tone?: Tone; readonly rows: number };
 
-/** Draws as many curves as fit side by side. `rows` is their height without their titles. */
+/** Draws as many curves as fit side by side. `rows` is their height without their titles and their time axes. */
 export const Curves = ({ charts, tone = 'ok', rows }: Props) => {
   const theme = useTheme();
   const viewport = useViewport();
@@ -73,16 +97,21 @@ export const Curves = ({ charts, tone = 'ok', rows }: Props) => {
               <Label tone="faint">{text(series.top)}</Label>
               <Label tone="faint">0</Label>
             </Stack>
-            <Label tone={tone}>{curve(series, size, theme, theme.symbols.dot)}</Label>
+            <Label tone={isBad({ name, text, ...series }) ? 'down' : tone}>
+              {curve(series, size, theme, theme.symbols.dot)}
+            </Label>
           </Box>
+          <Row paddingLeft={SCALE_COLUMNS}>
+            <Label tone="faint">{timeAxis(series.values.length, size.columns)}</Label>
+          </Row>
         </Stack>
       ))}
     </Box>
   );
 };
 
-/** The least and the greatest height of a row of curves, with their titles. */
-const HEIGHT = { min: 4, max: 12 };
+/** The least and the greatest height of a row of curves, with their titles and their time axes. */
+const HEIGHT = { min: 5, max: 13 };
 const PREFERRED_COLUMNS = 1.6 * MIN_COLUMNS;
 
 /**
@@ -104,11 +133,12 @@ export const Graphs = ({ scope }: ScopeProps) => {
   const bands = Math.max(1, Math.min(preferredBands, Math.floor((rows - 1) / HEIGHT.min)));
   const chartsPerBand = Math.ceil(charts.length / bands);
   const height = Math.min(HEIGHT.max, Math.floor((rows - 1) / bands));
-  const tone = scope.instances.every(({ verdict }) => verdict === 'ok') ? 'ok' : 'faint';
+  const { instances } = shownHealthOf(state);
+  const tone = scope.instances.every(({ id }) => instances.get(id)?.verdict === 'ok') ? 'ok' : 'faint';
   return (
     <>
       {groupsOf(charts, (_, index) => Math.floor(index / chartsPerBand)).map((band) => (
-        <Curves key={band[0].name} charts={band} tone={tone} rows={Math.max(2, height - 1)} />
+        <Curves key={band[0].name} charts={band} tone={tone} rows={Math.max(2, height - 2)} />
       ))}
       <Row paddingLeft={1}>
         <Label tone="faint">{`The ${timeAxisText(samples.length)}${node || isOneHost(state) ? '' : ', on all nodes together'}.`}</Label>

@@ -2,6 +2,7 @@
 
 import { Fragment } from 'react';
 import { useTheme } from '../hooks/use-theme.ts';
+import { NOTABLE_ERROR_SHARE } from '../state/figures.ts';
 import type { Figure, Figures } from '../state/state.ts';
 import { Row } from './parts/boxes.tsx';
 import { Span, type SpanProps, Spans } from './parts/text.tsx';
@@ -9,8 +10,6 @@ import { curve, serviceSeries } from './sparkline.ts';
 import { clip } from './text.ts';
 import { CURVE_COLUMNS, type TreeColumns, UNIT_COLUMNS } from './tree/columns.ts';
 
-/** A share of failed requests from which the figure is red. */
-export const NOTABLE_ERROR_SHARE = 0.05;
 const TITLES: Partial<Record<keyof Figures, string>> = { uptime: 'UPTIME', requests: 'REQ/S' };
 
 type TitleProps = SpanProps & { readonly name: keyof Figures; readonly sort?: Figure };
@@ -28,6 +27,8 @@ type Props = TreeColumns & {
   readonly versionText?: string;
   readonly values?: Figures;
   readonly trend?: readonly Figures[];
+  /** Only the curves of a healthy row are green. */
+  readonly isHealthy?: boolean;
 };
 
 /** Shows the figures at the right edge of a tree row. Without `values`, shows their headings. */
@@ -39,6 +40,7 @@ export const FigureCells = ({
   versionText,
   values,
   trend = [],
+  isHealthy,
 }: Props) => {
   const theme = useTheme();
   const cells = figures.map((name) => {
@@ -61,7 +63,7 @@ export const FigureCells = ({
         )}
         {curveFigure && (
           <Span
-            tone={hasErrors ? 'down' : 'ok'}
+            tone={isHealthy ? 'ok' : 'faint'}
             width={CURVE_COLUMNS}
             align="right"
             text={curve(serviceSeries(trend, curveFigure), { columns: CURVE_COLUMNS - 1, rows: 1 }, theme)}

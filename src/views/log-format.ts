@@ -48,8 +48,12 @@ export const clockNotes = (node: NodeName, skewMs: number): readonly LogNote[] =
   return [{ subject: node, message, tone: 'faint' }];
 };
 
-/** How far the clock of the node's journal is ahead of ours, ms. */
+/** A snapshot that arrives late makes the node's clock seem to be ahead by that delay, which stays below this, ms. */
+const MAX_DELAY_MS = 10_000;
+
+/** How far the clock of the node's journal is ahead of ours, ms; 0 if a delay may explain the difference. */
 export const logSkewMs = (state: AppState, node: NodeName): number => {
   const { pushed, units } = displayedData(state).facts;
-  return skewMsOf(pushed.get(node)?.wall, units.get(node));
+  const skewMs = skewMsOf(pushed.get(node)?.wall, units.get(node));
+  return skewMs > 0 && skewMs < MAX_DELAY_MS + (state.options.lag?.slackMs ?? 0) ? 0 : skewMs;
 };

@@ -43,9 +43,15 @@ export const onTimeAxis = (values: Series['values']): Series['values'] => [
   ...values,
 ];
 
+const minutesText = (samples: number): string =>
+  `${Math.max(1, Math.round(samples / SAMPLES_PER_MINUTE))} min`;
+
 /** The time that a curve of so many samples covers: "last 3 min". */
-export const timeAxisText = (samples: number): string =>
-  `last ${Math.max(1, Math.round(samples / SAMPLES_PER_MINUTE))} min`;
+export const timeAxisText = (samples: number): string => `last ${minutesText(samples)}`;
+
+/** The labels at both ends of a curve that is `columns` wide: "3 min ago      now". */
+export const timeAxis = (samples: number, columns: number): string =>
+  `${`${minutesText(samples)} ago `.padEnd(columns - 'now'.length)}now`;
 
 /** The next of 1, 2, 5, 10, 20 and so on. A scale that ends there is easy to read, and seldom changes. */
 const roundedUp = (value: number): number => {

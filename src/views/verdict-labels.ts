@@ -10,6 +10,7 @@ import type { NodeName } from '../model/inventory.ts';
 import { isStandby, isSystemdSilent } from '../model/lookup.ts';
 import type { NodeRights, SshState } from '../model/observation.ts';
 import type { Rollout } from '../model/rollout.ts';
+import { markOf, type Shown } from '../state/shown-health.ts';
 import { width } from './text.ts';
 
 /** The order in which verdicts are counted. */
@@ -34,8 +35,8 @@ export const isNodeDead = ({ nodes }: Cluster, name: NodeName): boolean => {
 };
 
 /** The verdict that an instance's mark shows. */
-export const displayedVerdict = ({ verdict, node }: InstanceState, cluster: Cluster): Verdict =>
-  isNodeDead(cluster, node) ? 'down' : verdict;
+export const displayedVerdict = (instance: Shown<InstanceState>, cluster: Cluster): Verdict =>
+  isNodeDead(cluster, instance.node) ? 'down' : markOf(instance);
 
 const STATUS_MAX_CHARS = 9;
 

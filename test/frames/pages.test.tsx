@@ -35,7 +35,7 @@ testSampleScenes([
     situation: 'quorum-lost',
     keys: [...DOWN_TO_NODE02, ENTER, 'G'],
     shows: [
-      '◐ k8shost (Wants=) configuration lost',
+      '◐ k8shost (Wants=) degraded needs chainfire',
       'When Chainfire fails everywhere',
       'mitigation Stored data is replicated.',
     ],

@@ -93,7 +93,7 @@ const SCENES: readonly WideScene[] = [
     situation: 'quorum-lost',
     size: [120, 40],
     hasSnapshot: true,
-    shows: ['chainfire: [log]', 'bad magic at offset 4096'],
+    shows: ['chainfire: details [log]', 'bad magic at offset 4096'],
   },
   {
     name: 'hosts-tree-instance',

@@ -113,7 +113,7 @@ it('says in the row of a service that only its port is checked', async () => {
   const screen = await cluster.open();
   await screen.until('is healthy');
   await screen.press('1');
-  await screen.until(/iam +. ok, port only/u);
+  await screen.until(/iam +. ok {2}port only/u);
 });
 
 it('reports the user units of lingering accounts as unreadable, except for the ssh account', async () => {

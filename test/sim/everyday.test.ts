@@ -83,7 +83,7 @@ it('shows the missing sudoers rule when sudo refuses a reboot', async () => {
 
 it('the first-boot view shows every attempt of a failing join step, and reports that the step delayed the boot', async () => {
   const screen = await simulate({ scenario: 'join-failure', speed: 4 }).open([], TERMINAL_SIZE);
-  await screen.until(/No other unit waits for it.*✖ flaredb-cluster-join +[─✖]*✖─*✖/su);
+  await screen.until(/is not ready without it.*✖ flaredb-cluster-join +[─✖]*✖─*✖/su);
   await screen.press('n', 'r');
   await screen.until(READY_FOR_YES);
   await screen.press('ctrl-y');

@@ -26,7 +26,7 @@ it('has a header of two rows, which grows for an incident and shrinks after it',
 
   await onNode('node02', 'sudo systemctl stop k8shost');
   const outageScreen = await screen.until(/❯.*k8shost.*\n.*node02 +✖ down +stopped/u);
-  expect(outageScreen).toContain('─ k8shost: [log]');
+  expect(outageScreen).toContain('─ k8shost:  details [log]');
   expect(headerRows(outageScreen)).toBe(7);
 
   await onNode('node02', 'sudo systemctl start k8shost');

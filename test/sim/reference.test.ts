@@ -192,16 +192,17 @@ it('the impact view labels a lost capability "derived" only if the reference doc
   expect(text).toMatch(/New networks +lost +NovaNET: down on all 3 nodes {2}/u);
 });
 
-it('a lost chainfire quorum shows "configuration lost" on all application services, and failing requests', async () => {
+it('a lost chainfire quorum shows "needs chainfire" on all application services, and failing requests', async () => {
   const { screen, onNode, run } = await openSimulated({ hasRoutine: true, columns: 80, rows: 24 });
   for (const node of ['node02', 'node03']) await onNode(node, 'sudo systemctl stop chainfire');
   const text = await screen.until(LOST_QUORUM);
   const applications = SERVICES.filter(({ level }) => level === 3).map(({ title }) => title.toLowerCase());
-  for (const name of applications) expect(text).toMatch(new RegExp(`${name} +◐ configuration lost`, 'u'));
+  for (const name of applications)
+    expect(text).toMatch(new RegExp(`${name} +◐ degraded needs chainfire`, 'u'));
   await screen.until(/100 % of requests fail/u);
 
   // Nothing was observed on these instances, so they have no events, and what they do is not claimed to fail.
-  expect(await screen.press('4')).not.toContain('configuration lost');
+  expect(await screen.press('4')).not.toContain('no access to configuration');
   const { stdout } = await run('status');
   expect(stdout).not.toMatch(/DNS lookups|plasmavmc@/u);
 

@@ -166,9 +166,13 @@ export const headlineClues = (cluster: Cluster): readonly Clue[] => {
   const finding = topCause?.inMaintenance ? undefined : (topCause ?? cluster.warnings.find(mayBeEffect));
   // An unrelated fault must not hide that another service may hang.
   const slowness = topCause && cluster.warnings.find((one) => detectorOf(one).delaysCallers);
+  // Only a log line names its own place. Other clues would seem to be about the unrelated problem in the headline.
+  const isInHeadline = finding === topCause || finding === cluster.findings[0];
   const clues: readonly Clue[] = [
     ...(slowness ? [{ label: 'warning', grade: CLUE_GRADES.warning, text: slowness.summary } as const] : []),
-    ...(finding === undefined ? [] : cluesOf(finding, cluster)),
+    ...(finding === undefined
+      ? []
+      : cluesOf(finding, cluster).filter(({ label }) => isInHeadline || label === 'log')),
   ];
   const isTimelyAndUnquoted = (error: NodeError): boolean =>
     finding === undefined || (isAboutFault(error, finding, cluster) && !isQuotedBy(finding, error));

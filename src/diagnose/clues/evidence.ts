@@ -175,7 +175,7 @@ export const evidenceChainOf = (cluster: Cluster, cause: Finding, through?: Subj
 };
 
 /** The entries for the users and for a cause share one kind of subject, but only a cause has a finding's id. */
-const isUserEvidence = ({ subject, cause }: Evidence): boolean => subject.kind === 'cause' && !cause;
+export const isUserEvidence = ({ subject, cause }: Evidence): boolean => subject.kind === 'cause' && !cause;
 
 /**
  * The chain for the page of an instance. It reaches back to the users if their requests suffer through the instance.

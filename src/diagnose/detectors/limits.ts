@@ -305,8 +305,10 @@ const crowdsOutOthers = (client: MainClient, cluster: ClusterHealth): boolean =>
   if (pool === undefined)
     return delaysOf(cluster).some((delay) => delay.instance === instance && delay.source === 'queue');
   // A watched service may always hold this many, so it is blamed only once the node's usual numbers are known.
-  const isUnwatchedUnit = instanceOfUnit(cluster, pool.node, pool.unit) === undefined;
-  return isStruggling(instance, cluster) && (hasBaseline(cluster, instance) || isUnwatchedUnit);
+  const holder = instanceOfUnit(cluster, pool.node, pool.unit);
+  // A load balancer or web server holds most connections of the servers behind it, because that is its job.
+  if (holder && serviceByName(cluster.topology, holder.service)?.proxySyntax) return false;
+  return isStruggling(instance, cluster) && (hasBaseline(cluster, instance) || holder === undefined);
 };
 
 const describeMainClient = (client: MainClient, cluster: ClusterHealth): Detection => {

@@ -7,7 +7,7 @@ import { gapSentence } from '../../model/blind-spot.ts';
 import type { ClusterHealth, InstanceState, Verdict } from '../../model/cluster.ts';
 import { instanceSubject, nodeSubject } from '../../model/finding.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import { instanceAt, instancesOf, membersOf } from '../../model/lookup.ts';
+import { instanceAt, instancesOf, instancesOn, membersOf } from '../../model/lookup.ts';
 import { formatAge } from '../../model/text/durations.ts';
 import { listNodes, nodesPhrase } from '../../model/text/name-lists.ts';
 import { plural } from '../../model/text/phrases.ts';
@@ -59,14 +59,17 @@ const formingText = ({ topology, services }: ClusterHealth): string | undefined 
   return `${serviceTitle(topology, service)} has no quorum yet: ${count}.`;
 };
 
-/** Describes what is starting: one service, several services on one node, or the whole cluster. */
+const readyText = (instances: readonly InstanceState[]): string =>
+  `${instances.filter(({ verdict }) => verdict === 'ok').length} of ${plural(instances.length, 'instance')} ready.`;
+
+/** Describes what is starting, and counts the instances of just that: one service, one node, or the whole cluster. */
 const startingText = (
   cluster: ClusterHealth,
   startingInstances: readonly InstanceState[],
   mainInstance?: InstanceState,
 ): string => {
   const { topology, nodes, instances, counts } = cluster;
-  const clusterText = `${nodes.size === 1 ? 'The host' : 'Cluster'} is starting`;
+  const clusterText = `${nodes.size === 1 ? 'The host' : 'Cluster'} is starting: ${readyText([...instances.values()])}`;
   if (mainInstance === undefined) return clusterText;
   const title = serviceTitle(topology, mainInstance.service);
   const affectedNodes = new Set(
@@ -84,10 +87,12 @@ const startingText = (
     const startingNodes = startingInstances.flatMap(({ service, node }) =>
       service === mainInstance.service ? node : [],
     );
-    return `${title} is ${mainInstance.verdict} on ${nodesPhrase(startingNodes, instancesOf(cluster, mainInstance.service).length)}`;
+    const members = instancesOf(cluster, mainInstance.service);
+    const countText = members.length > 1 ? `: ${readyText(members)}` : '.';
+    return `${title} is ${mainInstance.verdict} on ${nodesPhrase(startingNodes, members.length)}${countText}`;
   }
   return isOneNode
-    ? `${title} and ${startingInstances.length - 1} more are starting on ${mainInstance.node}`
+    ? `${title} and ${startingInstances.length - 1} more are starting on ${mainInstance.node}: ${readyText(instancesOn(cluster, mainInstance.node))}`
     : clusterText;
 };
 
@@ -100,7 +105,7 @@ const startingUp = (cluster: ClusterHealth): Partial<Detection> | undefined => {
     subjects: startingInstances.map(instanceSubject),
     verdict,
     priority: 'starting',
-    summary: `${startingText(cluster, startingInstances, mainInstance)}: ${cluster.counts.ok} of ${cluster.instances.size} instances ready.`,
+    summary: startingText(cluster, startingInstances, mainInstance),
     impact: formingText(cluster),
     overridesMatrix: true,
     detail:
@@ -171,13 +176,13 @@ const notInstalled = ({ topology, nodes, instances, options }: ClusterHealth): P
 const JOURNAL_WAIT_MS = 15_000;
 
 /** Says what is still missing for the verdict "healthy"; undefined if nothing is. */
-const pendingText = (cluster: ClusterHealth): string | undefined => {
+const pendingEvidence = (cluster: ClusterHealth): Partial<Detection> | undefined => {
   const { topology, facts, atMs } = cluster;
   const nodeCount = plural(cluster.nodes.size, 'node');
   const count = watchedServices(cluster).length;
   if (topology.isProbingPorts)
-    return `${plural(count, 'service')} on ${nodeCount}: all units run. Checking their ports …`;
-  if (count === 0) return `No service runs on ${nodeCount}, apart from the operating system.`;
+    return { summary: `${plural(count, 'service')} on ${nodeCount}: all units run. Checking their ports …` };
+  if (count === 0) return { summary: `No service runs on ${nodeCount}, apart from the operating system.` };
   const awaitsJournal = [...facts.connections].some(([node, connection]) => {
     // Checks answer before ssh has logged in. Waiting avoids a "healthy" that the journal contradicts a moment later.
     const isFirstLogin =
@@ -190,7 +195,9 @@ const pendingText = (cluster: ClusterHealth): string | undefined => {
     const isRead = facts.logErrors.has(node) && facts.traffic.has(node) && hasTitles && hasBackends;
     return !isRead && atMs - (openedMs ?? -Infinity) < JOURNAL_WAIT_MS;
   });
-  return awaitsJournal ? `Checking ${nodeCount} …` : undefined;
+  // The sentence is that of the first poll, so that the headline does not change once more.
+  const evidence = ['waiting for the first lines of the logs'];
+  return awaitsJournal ? { summary: `Checking ${nodeCount} …`, evidence } : undefined;
 };
 
 /** The services that run on some node, without the operating system's own units. */
@@ -234,8 +241,8 @@ export const PROGRESS_DETECTORS: readonly Detector[] = [
     },
     'warning',
     (cluster) => {
-      const summary = pendingText(cluster);
-      return summary !== undefined && { verdict: 'unknown', priority: 'unconfirmed', summary };
+      const pending = pendingEvidence(cluster);
+      return pending && { verdict: 'unknown', priority: 'unconfirmed', ...pending };
     },
   ),
 ];

@@ -142,7 +142,7 @@ const primaryLost = (
   const summary: Template = ({ obstacle }) =>
     `${title} has lost its primary on ${sentenceList(nodes)}: ${obstacle ?? reasonText(soleCheckReason(reason))}.`;
   const impact = members.some(({ fixedRole }) => fixedRole)
-    ? 'All writes fail. A standby serves only reads, and does not take over by itself.'
+    ? 'All writes fail. A replica serves only reads, and does not take over by itself.'
     : REPLICAS_ONLY;
   return { summary, impact, overridesMatrix: true };
 };

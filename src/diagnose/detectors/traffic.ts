@@ -19,6 +19,7 @@ import {
   failingPathsText,
   failingRequests,
   failingShareText,
+  failureReason,
   failuresText,
   instanceTraffic,
   isOnlySlow,
@@ -52,7 +53,6 @@ const hasLostPath = ({ service, failures }: FailingRequests, cluster: ClusterHea
 
 const describeFailing = (failing: FailingRequests, cluster: ClusterHealth): Detection => {
   const { share, sinceMs, failures } = failing;
-  const label = isOnlySlow(failing) ? 'slow' : 'errors';
   const instances = [...new Set(failures.map(({ instance }) => instance))];
   return {
     subjects: instances.map(instanceSubject),
@@ -62,7 +62,7 @@ const describeFailing = (failing: FailingRequests, cluster: ClusterHealth): Dete
     // The paths and nodes change with every reading, so they are not part of the headline.
     summary: `${failingShareText(failing, cluster)}.`,
     impact: `${asSentence(failingPathsText(failing, cluster))}.`,
-    reason: { kind: 'warning', text: `${formatShare(share)} ${label}`, label },
+    reason: failureReason(failing),
     advice: readLogAdvice(instances),
     isUnexplained: true,
     sinceMs,

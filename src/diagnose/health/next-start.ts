@@ -81,6 +81,14 @@ export const failedStarts = (facts: ClusterFacts, members: readonly Member[]): r
     return !isPortHeld && !blamesNode(finalRecordsOf(unit, newLinesOn(facts, node, unit.unit).lines));
   });
 
+/** Whether the last error of a failed member names the part. */
+const isBlamed = (facts: ClusterFacts, failedMembers: readonly Member[], { path }: ManifestPart): boolean =>
+  failedMembers.some(
+    ({ node, unit }) =>
+      unit &&
+      finalRecordsOf(unit, newLinesOn(facts, node, unit.unit).lines).some(({ text }) => text.includes(path)),
+  );
+
 /** Why the next start of a running member will fail; usually undefined. `members`: all instances of its service. */
 export const predictedStartFailure = (
   facts: ClusterFacts,
@@ -94,7 +102,13 @@ export const predictedStartFailure = (
   const missingProgram = isProgramMissing && parts.find(({ role }) => role === 'program');
   if (missingProgram !== undefined) return { kind: 'next-start', path: missingProgram.path };
   if (failedMembers.length === 0) return undefined;
-  for (const part of parts.filter((one) => isNewerThanProcess(facts, member, one))) {
+  const newParts = parts
+    .filter((one) => isNewerThanProcess(facts, member, one))
+    .toSorted(
+      (one, other) =>
+        Number(isBlamed(facts, failedMembers, other)) - Number(isBlamed(facts, failedMembers, one)),
+    );
+  for (const part of newParts) {
     const sharesFile = (other: Member): boolean =>
       other !== member && hasSameFile(facts, member, other, part);
     const failedPeer = failedMembers.find(sharesFile);

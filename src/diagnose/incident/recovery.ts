@@ -14,11 +14,16 @@ import { worst } from '../health/rollup.ts';
 import { frontTraffic, haveFailuresStopped } from '../signals/requests.ts';
 import { failsChecks, isFromRecentPast, isLimit } from './leftovers.ts';
 
+/** Whether all nodes of the cause have booted since that time. */
+const haveBootedSince = ({ nodes }: Incident['cause'], atMs: number, { facts }: ClusterHealth): boolean =>
+  nodes.length > 0 && nodes.every((node) => (localTimeAt(facts.clocks.get(node) ?? [], 0) ?? 0) >= atMs);
+
 /** Says what was observed. It holds for the whole recovery, so that the headline does not change. */
-const repairText = ({ cause }: Incident, cluster: ClusterHealth): string => {
+const repairText = ({ cause, beganMs }: Incident, cluster: ClusterHealth): string => {
   const { isLostNode, hasUnitsDown } = detectorOf(cause);
   const titles = listNames(cause.services.map((name) => serviceTitle(cluster.topology, name)));
-  if (isLostNode) return `${listNodes(cause.nodes)} ${cause.nodes.length === 1 ? 'is' : 'are'} back`;
+  if (isLostNode || haveBootedSince(cause, beganMs, cluster))
+    return `${listNodes(cause.nodes)} ${cause.nodes.length === 1 ? 'is' : 'are'} back`;
   if (isFromRecentPast(cause))
     return frontTraffic(cluster)?.perSecond ? 'Requests succeed again' : 'No more waits or errors are seen';
   if (titles === '') return `The fault on ${listNodes(cause.nodes)} has ended`;
@@ -33,9 +38,8 @@ const recoverySentence = (incident: Incident, cluster: ClusterHealth): string =>
   firstCrashSentence(incident.cause.subjects, cluster) ??
   `${repairText(incident, cluster)}, and the ${cluster.nodes.size === 1 ? 'host' : 'cluster'} is recovering.`;
 
-const hasRebooted = ({ cause, beganMs }: Incident, { facts }: ClusterHealth): boolean =>
-  detectorOf(cause).isLostNode === true &&
-  cause.nodes.every((node) => (localTimeAt(facts.clocks.get(node) ?? [], 0) ?? 0) >= beganMs);
+const hasRebooted = ({ cause, beganMs }: Incident, cluster: ClusterHealth): boolean =>
+  detectorOf(cause).isLostNode === true && haveBootedSince(cause, beganMs, cluster);
 
 /** Whether a check, a request or a service's work fails now. All other leftovers are only memories of waits and errors. */
 export const isStillHarmful = (leftovers: readonly Finding[], cluster: ClusterHealth): boolean =>

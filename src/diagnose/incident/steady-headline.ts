@@ -4,7 +4,7 @@
  */
 
 import { templateOf } from '../../logs/new-lines.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import type { Cluster, Headline } from '../../model/cluster.ts';
 import { type Finding, hasOnlyAnomaly } from '../../model/finding.ts';
 import { assessmentOf } from '../../model/lookup.ts';
 import { detectorOf } from '../detectors/list.ts';
@@ -12,6 +12,7 @@ import { isWorse } from '../health/rollup.ts';
 import { isDefinite, STRENGTH, strengthOf, strongestCause } from '../link/strength.ts';
 import { isSideIssue } from '../rank.ts';
 import { withDependencies } from '../signals/dependencies.ts';
+import { haveFailuresStopped } from '../signals/requests.ts';
 import { isSameKind } from './leftovers.ts';
 
 /**
@@ -158,6 +159,20 @@ const isUnsettled = (shown: Cluster, next: Cluster, { beganMs, wordedMs }: Headl
   if (isWithin(beganMs, OPENING_MS) && isFirstSign && awaitsCause) return true;
   const settleMs = settleMsOf(shown, next);
   return isWithin(wordedMs, settleMs) && isWithin(shown.atMs, MAX_WAIT_FACTOR * settleMs);
+};
+
+/**
+ * The texts of a header that keeps the sentence of `shown`. A sentence about the users' requests gets its present share,
+ * and the line below it does not say the same again.
+ */
+export const heldTexts = (shown: Cluster, next: Cluster): Pick<Headline, 'sentence' | 'users'> => {
+  const { sentence } = shown.headline;
+  const { users } = next.headline;
+  const current = next.findings.find(
+    (one) => detectorOf(one).measuresUsers && templateOf(one.summary) === templateOf(sentence),
+  );
+  if (current === undefined || haveFailuresStopped(next)) return { sentence, users };
+  return { sentence: current.summary, users: current.impact ?? users };
 };
 
 export type SteadyHeadline = {

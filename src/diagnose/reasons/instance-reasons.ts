@@ -105,9 +105,8 @@ export const INSTANCE_ROWS: ReasonRows<InstanceReason> = {
     cell: 'blocked',
   },
   'lost-with': {
-    text: ({ what, dependency }) =>
-      `${what} lost, as documented for a loss of ${dependency}; its checks pass`,
-    short: ({ what }) => `${what} lost`,
+    text: ({ what, dependency }) => `has no access to ${what} while ${dependency} is down; its checks pass`,
+    short: ({ dependency }) => `needs ${dependency}`,
     cell: '',
   },
   'no-quorum': { text: ({ votes, expected }) => `no quorum: ${votes} of ${expected}`, cell: '' },

@@ -8,6 +8,7 @@ import { isMuchSlower } from '../../analyse/request-durations.ts';
 import { INTERVAL_MS } from '../../analyse/request-series.ts';
 import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
 import { instanceAt, isSshUp, membersOf, oncePerCluster } from '../../model/lookup.ts';
+import type { Reason } from '../../model/reason.ts';
 import { formatClock, formatLatency } from '../../model/text/durations.ts';
 import { nodesPhrase } from '../../model/text/name-lists.ts';
 import { plural } from '../../model/text/phrases.ts';
@@ -114,9 +115,9 @@ const hasStopped = (failures: FailingRequests['failures'], members: readonly Ins
   return failures.every(isPast) && sparedCount >= SPARED_TO_STOP;
 };
 
-/** The services whose requests fail, worst first. A proxy is left out if a service behind it reports the failures. */
-export const failingRequests = oncePerCluster((cluster): readonly FailingRequests[] => {
-  const failing = [...trafficByService(cluster)].flatMap(([service, members]): FailingRequests | [] => {
+/** All services whose requests fail, including the proxies that only pass failures on. */
+export const servicesWithFailures = oncePerCluster((cluster): readonly FailingRequests[] =>
+  [...trafficByService(cluster)].flatMap(([service, members]): FailingRequests | [] => {
     const failures = members.flatMap((traffic) =>
       traffic.failures
         .filter((failure) => countsAsFault(failure, traffic, members))
@@ -136,7 +137,12 @@ export const failingRequests = oncePerCluster((cluster): readonly FailingRequest
           failures,
           hasStopped: hasStopped(failures, members),
         };
-  });
+  }),
+);
+
+/** The services whose requests fail, worst first. A proxy is left out if a service behind it reports the failures. */
+export const failingRequests = oncePerCluster((cluster): readonly FailingRequests[] => {
+  const failing = servicesWithFailures(cluster);
   return failing
     .filter((proxy) => !failing.some((server) => isRelayedBy(server, proxy, cluster)))
     .toSorted((failure, other) => other.share - failure.share);
@@ -191,9 +197,32 @@ const durationText = (failing: FailingRequests, cluster: ClusterHealth): string 
   return `, ${formatLatency(ms)} instead of ${formatLatency(usualMs)}`;
 };
 
+/** The reason for a row. It has no share, because the row's own share stands beside it. */
+export const failureReason = (failing: FailingRequests): Reason =>
+  isOnlySlow(failing)
+    ? { kind: 'warning', text: 'slow requests', label: 'slow' }
+    : { kind: 'warning', text: 'request errors', label: 'errors' };
+
+/**
+ * The share that users get. If proxies pass the failures on, that is the share of the outermost one. It is the figure
+ * in that service's column ERRORS, which leaves out the requests that were only slow.
+ */
+const usersShareOf = (failing: FailingRequests, cluster: ClusterHealth): number => {
+  const levelOf = ({ service }: FailingRequests) => serviceByName(cluster.topology, service)?.level ?? 0;
+  const [front = failing] = servicesWithFailures(cluster)
+    .filter((proxy) => isRelayedBy(failing, proxy, cluster))
+    .toSorted((one, other) => levelOf(other) - levelOf(one));
+  const errors = (trafficByService(cluster).get(front.service) ?? []).map((one) => ({
+    perSecond: one.perSecond,
+    failedShare: one.errorShare ?? one.failedShare,
+  }));
+  return (!isOnlySlow(failing) && failedShareOf(errors)) || front.share;
+};
+
 /** "48 % of requests fail since 14:02". */
 export const failingShareText = (failing: FailingRequests, cluster: ClusterHealth): string => {
-  const { share, sinceMs, failures } = failing;
+  const { sinceMs, failures } = failing;
+  const share = usersShareOf(failing, cluster);
   const sinceText = formatClock(sinceMs, cluster.options.timeZone ?? 0).slice(0, 'HH:MM'.length);
   const earlierNote = failures.some(({ mayBeOlder }) => mayBeOlder) ? ' or earlier' : '';
   return `${formatShare(share)} of requests ${isOnlySlow(failing) ? 'are slow' : 'fail'} since ${sinceText}${earlierNote}`;

@@ -32,6 +32,8 @@ import {
   failingRequestsText,
   failingShareText,
   haveFailuresStopped,
+  instanceTraffic,
+  servicesWithFailures,
   trafficText,
 } from '../signals/requests.ts';
 
@@ -50,6 +52,9 @@ const quorumHoldsText = ({ votes, expected, needed }: QuorumState): string =>
     ? `Quorum holds, ${votes} of ${expected}: one more failure loses it.`
     : `Quorum holds, ${votes} of ${expected}, ${needed} needed.`;
 
+const isFailingPrimary = (member: InstanceState): boolean =>
+  member.fixedRole === 'primary' && verdictIgnoringSplit(member) !== 'ok';
+
 /** Says how one service still works: its quorum holds, other instances work, or it still answers. */
 const serviceCapacityText = ({ name, quorum }: ServiceState, cluster: ClusterHealth): string => {
   const members = membersOf(cluster, name);
@@ -62,12 +67,15 @@ const serviceCapacityText = ({ name, quorum }: ServiceState, cluster: ClusterHea
     return `No quorum yet, ${quorum.votes} of ${quorum.expected}, ${quorum.needed} needed.`;
   if (quorum?.faults.some(({ kind }) => kind === 'no-leader'))
     return 'It has no leader, so it accepts no changes.';
+  // The replicas come and go while they look for their primary, and could not stand in for it anyway.
+  if (members.length > 1 && members.some(isFailingPrimary))
+    return 'The primary is affected, so writes may fail or hang.';
   if (members.every(({ reason, checks }) => reason?.kind === 'units' && checks.length === 0))
     return 'Its other units are running.';
   if (members.every((one) => verdictIgnoringSplit(one) !== 'ok'))
     return members.some((one) => isDegradedButResponding(one) && one.checks.length > 0)
       ? 'It still answers, but is degraded.'
-      : 'No instance is healthy: requests may fail.';
+      : `No instance of ${serviceTitle(cluster.topology, name)} is healthy: requests may fail.`;
   if (!hasNoUserImpact(cluster)) return `${worksOnText(name, cluster)}.`;
   return `No user impact: ${quorum ? `quorum ${quorum.votes} of ${quorum.expected}` : worksOnText(name, cluster)}.`;
 };
@@ -123,8 +131,10 @@ const requestsText = (top: Finding | undefined, cluster: ClusterHealth): string 
   const [failing] = failingRequests(cluster);
   if (failing && top?.summary === `${failingShareText(failing, cluster)}.`) return top.impact;
   if (!haveFailuresStopped(cluster)) return failing && `${failingRequestsText(failing, cluster)}.`;
+  // A path whose outage has ended is no longer among the failures, but may have been the last to fail.
   const lastMs = Math.max(
-    ...failingRequests(cluster).flatMap(({ failures }) => failures.map((one) => one.lastMs)),
+    ...instanceTraffic(cluster).flatMap(({ endedOutage }) => endedOutage?.lastMs ?? []),
+    ...servicesWithFailures(cluster).flatMap(({ failures }) => failures.map((one) => one.lastMs)),
   );
   return `No request has failed since ${formatClock(lastMs, cluster.options.timeZone ?? 0)}.`;
 };

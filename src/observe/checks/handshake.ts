@@ -17,7 +17,8 @@ export type Handshake<Read = { readonly response: TextResponse; readonly failure
   readonly read: (received: Buffer) => Read;
 };
 
-const EXCERPT_CHARS = 50;
+/** Long enough for a whole error message. The screen cuts it where it has no room. */
+const EXCERPT_CHARS = 160;
 
 const quotingFailure = (text: string, kind: 'body' | 'status' = 'body'): ProbeFailure =>
   probeFailure(kind, `says "${sanitiseMessage(text, EXCERPT_CHARS)}"`);

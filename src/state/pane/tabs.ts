@@ -8,6 +8,7 @@ import { isSshUp } from '../../model/lookup.ts';
 import { hasProcesses, isUp } from '../../model/unit-state.ts';
 import { oncePerState } from '../derived.ts';
 import { withTopView } from '../outcome.ts';
+import { shownHealthOf } from '../shown-health.ts';
 import type { AppState, Figures, PaneTab, ResourceId } from '../state.ts';
 import { topFrame } from '../state.ts';
 import { nodeRowId, nodesOfOpenPage } from '../subjects.ts';
@@ -57,27 +58,30 @@ const TABS: readonly (readonly [PaneTab, (state: AppState, scope: PaneScope) => 
   ['versions', hasVersions],
 ];
 
-/**
- * The pane's tabs, the default one first. The tab `details` shows the top of the row's page, and is added for a node, a
- * boot step or a problem. It comes last if a unit is stopped, because the log explains that better.
- */
+/** The pane's tabs. The tab `details` shows the top of the row's page, and is added for a node, a boot step or a problem. */
 export const paneTabsOf = oncePerState((state): readonly PaneTab[] => {
   const scope = paneScopeOf(state);
   const tabs = TABS.flatMap(([tab, hasContent]) => (hasContent(state, scope) ? tab : []));
   if (scope.subject === undefined) return tabs;
   const hasNoDefaultTab = tabs.length === 0 || tabs[0] === 'processes';
-  if (scope.wholeNodes.length > 0 || hasNoDefaultTab) return ['details', ...tabs];
-  if (scope.instances[0]?.verdict === 'ok') return tabs;
-  const isExplainedByLog =
-    tabs[0] === 'log' &&
-    (scope.instances.length === 0 || scope.instances.some(({ unit }) => unit && !isUp(unit)));
-  return isExplainedByLog ? [...tabs, 'details'] : ['details', ...tabs];
+  const { instances } = shownHealthOf(state);
+  const isHealthy =
+    scope.instances.length > 0 && scope.instances.every(({ id }) => instances.get(id)?.verdict === 'ok');
+  return isHealthy && scope.wholeNodes.length === 0 && !hasNoDefaultTab ? tabs : ['details', ...tabs];
 });
 
-/** Returns the chosen tab, or else the first. `processes` is never the default, as reading it costs the nodes time. */
+/** The log explains a boot step or a stopped unit better than its details do. */
+const isExplainedByLog = ({ instances, wholeNodes }: PaneScope): boolean =>
+  wholeNodes.length === 0 && (instances.length === 0 || instances.some(({ unit }) => unit && !isUp(unit)));
+
+/** Returns the chosen tab, or else the default. That is never `processes`, as reading it costs the nodes time. */
 export const openTabOf = (state: AppState): PaneTab | undefined => {
   const tabs = paneTabsOf(state);
-  return tabs.find((tab) => tab === topFrame(state.ui).tab) ?? tabs.find((tab) => tab !== 'processes');
+  const preferredTabs = [
+    topFrame(state.ui).tab,
+    isExplainedByLog(paneScopeOf(state)) ? 'log' : undefined,
+  ] as const;
+  return preferredTabs.find((tab) => tab && tabs.includes(tab)) ?? tabs.find((tab) => tab !== 'processes');
 };
 
 /** Opens the next (1) or the previous tab (-1), and after the last one the first. */

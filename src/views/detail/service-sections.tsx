@@ -18,7 +18,7 @@ import {
 } from '../../model/topology/graph.ts';
 import { hasUnit, unitNames } from '../../model/topology/service-units.ts';
 import type { Service } from '../../model/topology.ts';
-import { displayedCluster } from '../../state/derived.ts';
+import { markOf, shownHealthOf } from '../../state/shown-health.ts';
 import { whatIfOf } from '../../state/what-if.ts';
 import { Field, Section, useIsPreview } from '../parts/page.tsx';
 import { instanceText, stateText } from '../tree/tree-text.ts';
@@ -35,11 +35,11 @@ const DEPENDENCY_KINDS: Readonly<Record<Dependency['by'], string>> = {
 
 export const DependsSection = ({ service }: Props) => {
   const topology = useSelector((state) => state.topology);
-  const { services } = useSelector(displayedCluster);
+  const { services } = useSelector(shownHealthOf);
   const rowOf = ({ service: name, by }: Dependency): VerdictRow => {
-    const { verdict = 'unknown', reason } = services.get(name) ?? {};
+    const { verdict = 'unknown', reason, mark } = services.get(name) ?? {};
     return {
-      verdict,
+      verdict: markOf({ verdict, mark }),
       name,
       detail: DEPENDENCY_KINDS[by],
       reason: verdict === 'ok' ? '' : stateText({ verdict, reason }),
@@ -167,9 +167,9 @@ export const InstanceList = ({ instances, namedBy }: InstanceListProps) => {
   const rows = notableInstances.slice(0, LISTED_INSTANCES_MAX).map((instance): VerdictRow => {
     const { verdict, latencyMs } = instance;
     const latency = latencyMs === undefined ? '' : `answers in ${formatLatency(latencyMs)}`;
-    const text = instanceText(state, instance);
+    const text = instanceText(state, instance, { isBrief: isPreview });
     return {
-      verdict,
+      verdict: markOf(instance),
       name: instance[namedBy],
       state: verdict,
       detail: isPreview ? '' : latency,

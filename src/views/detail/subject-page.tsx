@@ -13,11 +13,13 @@ import { bootOf } from '../../state/boot.ts';
 import { displayedCluster } from '../../state/derived.ts';
 import { roleText } from '../../state/roles.ts';
 import { fleetRowsOf, instanceOfSubject, selectedSubject } from '../../state/rows.ts';
+import { repeatsHeadline } from '../../state/said-once.ts';
+import { markOf, type Shown, shownHealthOf } from '../../state/shown-health.ts';
 import { type AppState, displayedData, isOneHost, isThisHost, type ResourceId } from '../../state/state.ts';
 import { isUnnamedLevel } from '../../state/tree/rows.ts';
 import { rebootReasonOf } from '../../state/versions.ts';
 import { Curves, hostCharts } from '../curves.tsx';
-import { Field, FullPageOnly, Page, Section } from '../parts/page.tsx';
+import { Field, FullPageOnly, Page, Section, useIsPreview } from '../parts/page.tsx';
 import { Status } from '../parts/status.tsx';
 import { Label } from '../parts/text.tsx';
 import { timeAxisText } from '../sparkline.ts';
@@ -51,32 +53,38 @@ const sinceText = (state: AppState, { verdict, sinceMs }: PageSubject): string =
   return isFromFirstPoll ? `${clock} or earlier` : `${clock}, for ${formatAge(nowMs - sinceMs)}`;
 };
 
-/** A page that begins with the verdict, its reason and its age. */
+/** A page that begins with the verdict, its reason and its age. A preview does not repeat the headline. */
 const VerdictPage = ({
   name,
   subject,
   children,
-}: PropsWithChildren<{ readonly name: string; readonly subject: PageSubject }>) => (
-  <Page
-    title={
-      <Title name={name}>
-        <Status verdict={subject.verdict} />
-      </Title>
-    }
-  >
-    <Field label="state" tone={subject.verdict}>
-      {reasonText(subject.reason)}
-    </Field>
-    <Field label="since">{useSelector((state) => sinceText(state, subject))}</Field>
-    {children}
-  </Page>
-);
+}: PropsWithChildren<{ readonly name: string; readonly subject: Shown<PageSubject> }>) => {
+  const text = reasonText(subject.reason);
+  const isPreview = useIsPreview();
+  const isRepetition = useSelector((state) => isPreview && repeatsHeadline(state, text));
+  return (
+    <Page
+      title={
+        <Title name={name}>
+          <Status verdict={markOf(subject)}>{subject.verdict}</Status>
+        </Title>
+      }
+    >
+      <Field label="state" tone={markOf(subject)}>
+        {!isRepetition && text}
+      </Field>
+      <Field label="since">{useSelector((state) => sinceText(state, subject))}</Field>
+      {children}
+    </Page>
+  );
+};
 
 const InstancePage = ({ instance }: { readonly instance: InstanceState }) => {
   const service = useSelector(({ topology }) => serviceByName(topology, instance.service));
   const { node, blockedBy } = instance;
+  const shown = useSelector((state) => shownHealthOf(state).instances.get(instance.id));
   return (
-    <VerdictPage name={`${instance.service} on ${node}`} subject={instance}>
+    <VerdictPage name={`${instance.service} on ${node}`} subject={shown ?? instance}>
       <Field label="blocked by">{[blockedBy?.service, blockedBy?.node].filter(Boolean).join(' on ')}</Field>
       <Field label="role">{useSelector(({ topology }) => roleText(topology, instance))}</Field>
       <WhySection instance={instance} />
@@ -99,12 +107,12 @@ const InstancePage = ({ instance }: { readonly instance: InstanceState }) => {
 };
 
 const ServicePage = ({ service }: { readonly service: ServiceState }) => {
-  const { instances } = useSelector(displayedCluster);
+  const { instances, services } = useSelector(shownHealthOf);
   const topology = useSelector((state) => state.topology);
   const spec = serviceByName(topology, service.name);
   const level = !useSelector(isOneHost) && topology.levels.find(({ number }) => number === spec?.level);
   return (
-    <VerdictPage name={spec?.title ?? service.name} subject={service}>
+    <VerdictPage name={spec?.title ?? service.name} subject={services.get(service.name) ?? service}>
       <FullPageOnly>
         <Field label="name">{spec?.longName}</Field>
         <Field label="level">
@@ -134,11 +142,16 @@ const ServicePage = ({ service }: { readonly service: ServiceState }) => {
 };
 
 const LevelPage = ({ level }: { readonly level: LevelState }) => {
-  const { services } = useSelector(displayedCluster);
+  const { services } = useSelector(shownHealthOf);
   const spec = useSelector(({ topology }) => topology.levels.find(({ number }) => number === level.number));
   const rows = level.services
     .flatMap((name) => services.get(name) ?? [])
-    .map(({ verdict, name, reason }) => ({ verdict, name, state: verdict, reason: reasonText(reason) }));
+    .map((one) => ({
+      verdict: markOf(one),
+      name: one.name,
+      state: one.verdict,
+      reason: reasonText(one.reason),
+    }));
   return (
     <Page
       title={
@@ -163,14 +176,15 @@ const TALL_CURVES_FROM_ROWS = 34;
 const NodePage = ({ node }: { readonly node: NodeState }) => {
   const state = useAppState();
   const charts = hostCharts(state, node.name);
-  const { cluster, facts, nowMs } = displayedData(state);
+  const { facts, nowMs } = displayedData(state);
+  const shown = shownHealthOf(state);
   const { name, connection } = node;
   const { address, tags = [], services = [] } = nodeByName(state.inventory, name) ?? {};
-  const instances = services.flatMap((service) => cluster.instances.get(instanceId(service, name)) ?? []);
+  const instances = services.flatMap((service) => shown.instances.get(instanceId(service, name)) ?? []);
   const snapshot = facts.units.get(name);
   const rebootReason = rebootReasonOf(state, name);
   return (
-    <VerdictPage name={`Node ${name}`} subject={node}>
+    <VerdictPage name={`Node ${name}`} subject={shown.nodes.get(name) ?? node}>
       <Field label="reboot" tone="degraded">
         {rebootReason && `needed, because ${rebootReason}`}
       </Field>
@@ -231,7 +245,8 @@ export const SubjectPage = ({ id }: { readonly id: ResourceId | undefined }) => 
   }
   const service = ref?.kind === 'service' && cluster.services.get(ref.service);
   if (service) return <ServicePage service={service} />;
-  const level = ref?.kind === 'level' && cluster.levels.find(({ number }) => number === ref.level);
+  const level =
+    ref?.kind === 'level' && shownHealthOf(state).levels.find(({ number }) => number === ref.level);
   if (level) return <LevelPage level={level} />;
   const node = ref?.kind === 'node' && cluster.nodes.get(ref.node);
   if (node) return <NodePage node={node} />;

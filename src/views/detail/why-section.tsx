@@ -3,7 +3,7 @@
 import { Box } from 'ink';
 import { cluesOf } from '../../diagnose/clues/clues.ts';
 import { diagnosticsRows } from '../../diagnose/clues/diagnostics.ts';
-import { evidenceChainThrough } from '../../diagnose/clues/evidence.ts';
+import { evidenceChainThrough, isUserEvidence } from '../../diagnose/clues/evidence.ts';
 import { gradeOf } from '../../diagnose/detectors/list.ts';
 import {
   evidenceText,
@@ -16,11 +16,12 @@ import { waitStates } from '../../diagnose/signals/waits.ts';
 import { useAppState } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import type { InstanceState, ServiceState } from '../../model/cluster.ts';
-import { type Finding, hasSubject, instanceSubject } from '../../model/finding.ts';
+import { type Evidence, type Finding, hasSubject, instanceSubject } from '../../model/finding.ts';
 import { assessmentOf, causeOf, membersOf } from '../../model/lookup.ts';
 import { formatClock } from '../../model/text/durations.ts';
+import { repeatsHeadline } from '../../state/said-once.ts';
 import { type AppState, displayedData } from '../../state/state.ts';
-import { Field, Section } from '../parts/page.tsx';
+import { Field, Section, useIsPreview } from '../parts/page.tsx';
 import { Cell, Paragraph } from '../parts/text.tsx';
 
 const onsetText = (cause: Finding, state: AppState): string => {
@@ -32,14 +33,24 @@ const onsetText = (cause: Finding, state: AppState): string => {
     : `${formatClock((changeInterval.fromMs + changeInterval.toMs) / 2, timeZone)} ± ${uncertaintySeconds(changeInterval)} s`;
 };
 
+/** In the pane, the two ends of the chain refer to the header instead of repeating it. */
+const briefLink = (state: AppState, link: Evidence): Evidence => {
+  if (isUserEvidence(link)) return { ...link, message: 'their requests fail or wait' };
+  return link.cause !== undefined && repeatsHeadline(state, link.message)
+    ? { ...link, message: 'the cause' }
+    : link;
+};
+
 /** Shows the chain of evidence and, if the instance is at fault, its finding. Renders nothing without either. */
 export const WhySection = ({ instance }: { readonly instance: InstanceState }) => {
   const state = useAppState();
   const { because } = useTheme().symbols;
   const { cluster } = displayedData(state);
+  const isPreview = useIsPreview();
   const evidence = evidenceChainThrough(cluster, instance);
   // A root cause on its own would only repeat the instance's state.
-  const chain = evidence.length === 1 && evidence[0]?.message === reasonText(instance.reason) ? [] : evidence;
+  const links = evidence.length === 1 && evidence[0]?.message === reasonText(instance.reason) ? [] : evidence;
+  const chain = isPreview ? links.map((link) => briefLink(state, link)) : links;
   const finding = [causeOf(cluster, instance), ...cluster.warnings].find(
     (cause) => cause && hasSubject(cause, instanceSubject(instance)),
   );

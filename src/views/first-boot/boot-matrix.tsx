@@ -26,19 +26,19 @@ import { Label, Span } from '../parts/text.tsx';
 import { width } from '../text.ts';
 import { BOOT_VERDICTS, bootTone } from './boot-labels.ts';
 
-/** `names`: the services or steps that have a mark in the column. */
-type MatrixColumn = { readonly heading: string; readonly names: readonly string[] };
+/** `names`: the services or steps of the column. Each has a mark, unless the column only counts them. */
+type MatrixColumn = { readonly heading: string; readonly names: readonly string[]; readonly isCount?: true };
 
 const namesOf = (entries: readonly BootEntry[]): readonly string[] => [
   ...new Set(entries.map(({ name }) => name)),
 ];
 
 /**
- * Returns two alternative sets of columns. `perUnit` has a column for each unit of the chain, where "iam-initial-setup"
- * is headed "setup". In the narrower `perService`, steps share the column of the service that they prepare. Both end
- * with a column for all services outside the chain.
+ * Returns alternative sets of columns, the widest first. The first names every unit. The second has a column for each
+ * unit of the chain, where "iam-initial-setup" is headed "setup". In the third, steps share the column of the service
+ * that they prepare. These two end with a column that counts the services outside the chain.
  */
-const columnChoices = (state: AppState): Record<'perUnit' | 'perService', readonly MatrixColumn[]> => {
+const columnChoices = (state: AppState): readonly (readonly MatrixColumn[])[] => {
   const { steps, chain } = state.topology.firstBoot;
   const entries = bootOf(state)
     .nodes.flatMap((node) => node.entries)
@@ -50,19 +50,21 @@ const columnChoices = (state: AppState): Record<'perUnit' | 'perService', readon
       .toSorted((a, b) => chain.indexOf(a.unit) - chain.indexOf(b.unit)),
   );
   const otherNames = namesOf(entries.filter(({ inChain }) => !inChain));
-  const trailingColumns =
+  const trailingColumns: readonly MatrixColumn[] =
     otherNames.length === 0
       ? []
-      : [{ heading: chainNames.length === 0 ? 'services' : 'others', names: otherNames }];
+      : [{ heading: chainNames.length === 0 ? 'services' : 'others', names: otherNames, isCount: true }];
   const stepOf = (name: string) => steps.find((step) => step.name === name);
-  const headingOf = (name: string): string => (stepOf(name) ? name.slice(name.lastIndexOf('-') + 1) : name);
+  const headingOf = (name: string): string =>
+    name.startsWith(`${stepOf(name)?.service}-`) ? name.slice(name.lastIndexOf('-') + 1) : name;
   const byService = Map.groupBy(chainNames, (name) => stepOf(name)?.service ?? name);
   const unitColumns = chainNames.map((name) => ({ heading: headingOf(name), names: [name] }));
   const serviceColumns = [...byService].map(([service, names]) => ({ heading: headingOf(service), names }));
-  return {
-    perUnit: [...unitColumns, ...trailingColumns],
-    perService: [...serviceColumns, ...trailingColumns],
-  };
+  return [
+    [...chainNames, ...otherNames].map((name) => ({ heading: name, names: [name] })),
+    [...unitColumns, ...trailingColumns],
+    [...serviceColumns, ...trailingColumns],
+  ];
 };
 
 const STATES_WORST_FIRST: readonly BootState[] = [
@@ -135,7 +137,19 @@ const MIN_ROWS = 5;
 /** The rows for the progress, the headings and one line of the log. */
 const OTHER_ROWS = 5;
 
-const headedWidth = ({ heading, names }: MatrixColumn): number => Math.max(width(heading), names.length);
+const headedWidth = ({ heading, names, isCount }: MatrixColumn): number =>
+  Math.max(width(heading), isCount ? `. ${names.length}/${names.length}`.length : names.length);
+
+/** The worst mark of these units, and how many of them are done: "◌ 4/6". Marks without names would say no more. */
+const Count = ({ row, names }: { readonly row: MatrixRow; readonly names: readonly string[] }) => {
+  const { glyph, symbols } = useTheme();
+  const states = names.flatMap((name) => worstStateIn(row, name) ?? []);
+  const worst = STATES_WORST_FIRST.find((state) => states.includes(state));
+  if (worst === undefined) return null;
+  const verdict = BOOT_VERDICTS[worst];
+  const count = `${states.filter((state) => state === 'done').length}/${states.length}`;
+  return <Label tone={bootTone(worst)}>{`${verdict ? glyph(verdict) : symbols.dot} ${count}`}</Label>;
+};
 
 const Marks = ({ row, names }: { readonly row: MatrixRow; readonly names: readonly string[] }) => {
   const { glyph, symbols } = useTheme();
@@ -156,8 +170,8 @@ const Marks = ({ row, names }: { readonly row: MatrixRow; readonly names: readon
 const matrixLayout = (state: AppState, availableWidth: number) => {
   const widthOf = (choice: readonly MatrixColumn[]): number =>
     choice.reduce((sum, column) => sum + headedWidth(column) + 1, 0);
-  const { perUnit, perService } = columnChoices(state);
-  const columns = widthOf(perUnit) <= availableWidth ? perUnit : perService;
+  const choices = columnChoices(state);
+  const columns = choices.find((choice) => widthOf(choice) <= availableWidth) ?? choices.at(-1) ?? [];
   const spareWidth = availableWidth - widthOf(columns);
   return { columns, hasHeadings: spareWidth >= 0, gap: spareWidth >= columns.length + NOTE_COLUMNS ? 2 : 1 };
 };
@@ -177,7 +191,8 @@ export const BootMatrix = () => {
       title: gap > 1 ? column.heading : `${symbols.branch.down}${column.heading}`,
       width: headedWidth(column) + Number(gap === 1),
       gap: gap > 1 ? gap : 0,
-      cell: (row) => <Marks row={row} names={column.names} />,
+      cell: (row) =>
+        column.isCount ? <Count row={row} names={column.names} /> : <Marks row={row} names={column.names} />,
     }),
   );
   const names = columns.flatMap((column) => column.names);

@@ -4,7 +4,7 @@
  * waits for.
  */
 
-import type { BootProgress, NodeBoot } from '../../diagnose/first-boot/boot-types.ts';
+import type { BootEntry, BootProgress, NodeBoot } from '../../diagnose/first-boot/boot-types.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import { recordToShow } from '../../logs/deciding-line.ts';
@@ -17,6 +17,8 @@ import { unitOn } from '../../model/lookup.ts';
 import type { LogLine, UnitFacts } from '../../model/observation.ts';
 import { formatAge, formatElapsed, formatTook } from '../../model/text/durations.ts';
 import { plural, sentenceList } from '../../model/text/phrases.ts';
+import { requiredBy } from '../../model/topology/graph.ts';
+import type { Topology } from '../../model/topology.ts';
 import { bootLines, bootOf, unfoldedBoot } from '../../state/boot.ts';
 import { logOf } from '../../state/pane/log.ts';
 import { progressBannerOf } from '../../state/progress-banner.ts';
@@ -44,18 +46,20 @@ const isStuck = ({ nodes, heldBy }: BootProgress): boolean => {
 const failedName = ({ heldBy }: BootProgress): string =>
   `${unitLabel(heldBy?.unit ?? '')} on ${heldBy?.node}`;
 
-/** Says which units wait for the entry that has failed, apart from `ready`, the target that ends the boot. */
-const waitingText = ({ nodes, heldBy }: BootProgress): string => {
+/** Says which units wait for the entry that has failed or require it, apart from `ready`, the target that ends the boot. */
+const waitingText = ({ nodes, heldBy }: BootProgress, topology: Topology): string => {
   const { blockingEntry, entries = [] } = nodes.find(({ node }) => node === heldBy?.node) ?? {};
-  const waiting = entries.filter(
-    ({ name, waitsFor }) => waitsFor === blockingEntry?.name && name !== 'ready',
-  );
-  if (waiting.length === 0) return `No other unit waits for it, but ${heldBy?.node} is not ready without it.`;
-  return `Waiting for it: ${sentenceList(waiting.map(({ name }) => name))}.`;
+  const namesOf = (matches: (entry: BootEntry) => boolean): string =>
+    sentenceList(entries.flatMap((entry) => (entry.name !== 'ready' && matches(entry) ? entry.name : [])));
+  const waiting = namesOf(({ waitsFor }) => waitsFor === blockingEntry?.name);
+  if (waiting !== '') return `Waiting for it: ${waiting}.`;
+  const requiringUnits = requiredBy(topology, heldBy?.unit ?? '');
+  const requiring = namesOf(({ unit }) => requiringUnits.includes(unit));
+  return `${requiring && `Required by ${requiring}. `}${heldBy?.node} is not ready without it.`;
 };
 
 /** Sums up a boot in progress. This is visible only while the header reports a fault instead of the progress. */
-const bootingSummary = (progress: BootProgress): BootSummary => {
+const bootingSummary = (progress: BootProgress, topology: Topology): BootSummary => {
   const { done, total, etaMs, heldBy } = progress;
   const count = `${done} of ${total} steps done.`;
   const detail = heldBy === undefined ? '' : `Waiting for ${heldBy.message}`;
@@ -64,7 +68,7 @@ const bootingSummary = (progress: BootProgress): BootSummary => {
     ? {
         verdict: 'down',
         sentence: `${count} ${failedName(progress)} has failed.`,
-        detail: waitingText(progress),
+        detail: waitingText(progress, topology),
       }
     : { verdict: 'starting', sentence: `${count}${timeLeft}`, detail };
 };
@@ -117,7 +121,7 @@ const bootSummary = (state: AppState): BootSummary => {
         detail: 'This view shows what systemd reports over ssh.',
       };
     case 'booting':
-      return bootingSummary(progress);
+      return bootingSummary(progress, state.topology);
     case 'unfinished':
       return unfinishedSummary(progress);
     case 'ready':

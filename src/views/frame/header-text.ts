@@ -1,16 +1,20 @@
 /** Computes the texts of the header's first row, and the figures beside a healthy verdict. Pure. */
 
+import { detectorOf } from '../../diagnose/detectors/list.ts';
 import type { FleetReport } from '../../diagnose/fleet/headline.ts';
 import { outdatedAfterMs } from '../../diagnose/health/outdated-responses.ts';
 import { frontTraffic } from '../../diagnose/signals/requests.ts';
 import type { Tone } from '../../hooks/screen/theme.ts';
+import type { Verdict } from '../../model/cluster.ts';
+import { hasOnlyAnomaly } from '../../model/finding.ts';
 import { formatAge, formatClock, formatDateTime, formatLatency } from '../../model/text/durations.ts';
 import { plural } from '../../model/text/phrases.ts';
 import { formatRate, formatShare } from '../../model/text/quantities.ts';
 import { fastestPollIntervalMs } from '../../model/topology/check-schedule.ts';
 import { displayedCluster } from '../../state/derived.ts';
-import { aggregateFigures, instanceFiguresOf } from '../../state/figures.ts';
-import { type AppState, displayedData, isOneHost } from '../../state/state.ts';
+import { aggregateFigures, instanceFiguresOf, NOTABLE_ERROR_SHARE } from '../../state/figures.ts';
+import { headerState } from '../../state/progress-banner.ts';
+import { type AppState, displayedData, type Figures, isOneHost } from '../../state/state.ts';
 import { clip, width } from '../text.ts';
 
 type TonedText = readonly [text: string, tone: Tone];
@@ -86,18 +90,35 @@ export const headerTitleOf = (state: AppState, columns: number, showsHostNote: b
   return { bannerColumns, texts: [...texts, ...flags] };
 };
 
-/** The figures of the service that users call, as its row in the tree has them. Empty without an access log. */
-export const trafficFigures = (state: AppState): readonly string[] => {
+/** The figures of the service that users call, as its row in the tree has them. */
+const frontFigures = (state: AppState): Figures => {
   const figures = instanceFiguresOf(state);
   const frontInstances = frontTraffic(displayedCluster(state))?.all ?? [];
-  const {
-    requests,
-    errors = 0,
-    p95,
-  } = aggregateFigures(frontInstances.flatMap(({ instance }) => figures.get(instance.id) ?? []));
-  if (requests === undefined) return [];
-  const rate = `${formatRate(requests)} req/s`;
-  return requests === 0
-    ? [rate]
-    : [rate, `${formatShare(errors)} errors`, ...(p95 === undefined ? [] : [`p95 ${formatLatency(p95)}`])];
+  return aggregateFigures(frontInstances.flatMap(({ instance }) => figures.get(instance.id) ?? []));
+};
+
+/** The sentence of a quiet header, and the figures beside it. "Healthy" never stands beside a notable share of errors. */
+export const quietHeaderOf = (state: AppState) => {
+  const { headline, findings } = displayedData(headerState(state)).cluster;
+  const { verdict, sentence, users } = headline;
+  const { requests, errors = 0, p95 } = frontFigures(state);
+  const hasErrors = Boolean(requests) && errors >= NOTABLE_ERROR_SHARE;
+  // Above a tree that is all green, the header says what it is still waiting for.
+  if (verdict !== 'ok') return { verdict, sentence, figures: findings[0]?.evidence ?? [] };
+  const figures = [
+    requests !== undefined && `${formatRate(requests)} req/s`,
+    requests && !hasErrors && `${formatShare(errors)} errors`,
+    requests && p95 !== undefined && `p95 ${formatLatency(p95)}`,
+    users,
+  ].flatMap((text) => text || []);
+  const withErrors = `All checks pass, but ${formatShare(errors)} of recent requests failed.`;
+  return { verdict, sentence: hasErrors ? withErrors : sentence, figures };
+};
+
+/** The symbol before the headline. An anomaly is not "ok", and a recovery is under way rather than unknown. */
+export const headlineMarkOf = (state: AppState): Verdict => {
+  const { headline, findings } = displayedData(headerState(state)).cluster;
+  const mark = hasOnlyAnomaly(findings) ? 'unknown' : headline.verdict;
+  const [first] = (state.pausedData ? undefined : state.sentenceSource)?.findings ?? findings;
+  return mark === 'unknown' && first && detectorOf(first).isRecovery ? 'starting' : mark;
 };

@@ -9,8 +9,6 @@ import { useKeyLabel } from '../../hooks/use-key-label.ts';
 import { useDerived, useSelector } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import type { Verdict } from '../../model/cluster.ts';
-import { pick } from '../../model/collections.ts';
-import { hasOnlyAnomaly } from '../../model/finding.ts';
 import { plural } from '../../model/text/phrases.ts';
 import { blindSpotListOf } from '../../state/derived.ts';
 import { hasQuietHeader, headerState, progressBannerOf } from '../../state/progress-banner.ts';
@@ -19,7 +17,7 @@ import { Area, Bar, Row, Stack } from '../parts/boxes.tsx';
 import { Banner, Glyph, Statement } from '../parts/status.tsx';
 import { Cell, Label, Paragraph } from '../parts/text.tsx';
 import { NextSteps } from '../steps/steps-view.tsx';
-import { headerTimeOf, headerTitleOf, TITLE_GAP, trafficFigures } from './header-text.ts';
+import { headerTimeOf, headerTitleOf, headlineMarkOf, quietHeaderOf, TITLE_GAP } from './header-text.ts';
 import { HostFigures } from './host-figures.tsx';
 import { ProgressBannerLines } from './progress-banner.tsx';
 import { LABEL_COLUMNS, showsHostNote, summaryOf } from './summary.ts';
@@ -70,10 +68,7 @@ const KEY_HINT_FROM_COLUMNS = 120;
 
 /** The verdict and the figures of a healthy cluster. The figures that do not fit wrap into a row that is hidden. */
 const QuietSummary = () => {
-  const { verdict, sentence, users } = useDerived((state) =>
-    pick(displayedData(headerState(state)).cluster.headline, 'verdict', 'sentence', 'users'),
-  );
-  const figures = useDerived(trafficFigures);
+  const { verdict, sentence, figures } = useDerived(quietHeaderOf);
   const blindSpots = useSelector((state) => blindSpotListOf(state).length);
   const key = useKeyLabel('blind-spots');
   const hasKey = useViewport().columns >= KEY_HINT_FROM_COLUMNS && key !== undefined;
@@ -82,10 +77,9 @@ const QuietSummary = () => {
       <Glyph verdict={verdict} />
       <Box flexGrow={1} flexBasis={0} flexWrap="wrap" columnGap={3} overflow="hidden">
         <Label>{sentence}</Label>
-        {verdict === 'ok' &&
-          [...figures, ...(users ? [users] : [])].map((text) => (
-            <Cell key={text.replace(/[\d.]/gu, '')}>{text}</Cell>
-          ))}
+        {figures.map((text) => (
+          <Cell key={text.replace(/[\d.]/gu, '')}>{text}</Cell>
+        ))}
       </Box>
       {blindSpots > 0 && <Cell tone="flag">{plural(blindSpots, 'blind spot')}</Cell>}
       {blindSpots > 0 && hasKey && <Cell tone="faint">{`(${key})`}</Cell>}
@@ -96,16 +90,14 @@ const QuietSummary = () => {
 const Summary = ({ rows }: { readonly rows: number }) => {
   const { columns } = useViewport();
   const verdict = useSelector((state) => displayedData(headerState(state)).cluster.headline.verdict);
-  const isAnomaly = useSelector((state) =>
-    hasOnlyAnomaly(displayedData(headerState(state)).cluster.findings),
-  );
+  const mark = useSelector(headlineMarkOf);
   const { sentence, users, notes, spareRows } = useDerived((state) =>
     summaryOf(headerState(state), columns, rows),
   );
   return (
     <>
       <Bar tone={BAR_TONES[verdict]} height={sentence.length} paddingX={1} columnGap={1}>
-        <Glyph verdict={isAnomaly ? 'unknown' : verdict} />
+        <Glyph verdict={mark} />
         <Label tone={verdict === 'ok' ? 'plain' : 'strong'}>{sentence.join('\n')}</Label>
       </Bar>
       <Stack paddingLeft={INDENT}>

@@ -11,10 +11,12 @@ import { sentenceWithCauseNote } from '../../diagnose/summary/headline.ts';
 import type { CauseParts, Cluster } from '../../model/cluster.ts';
 import { maintenanceLines } from '../../model/maintenance-windows.ts';
 import { formatAge, formatClock } from '../../model/text/durations.ts';
-import { listNodes } from '../../model/text/name-lists.ts';
+import { listNodes, nodesPhrase } from '../../model/text/name-lists.ts';
+import { serviceTitle } from '../../model/topology/graph.ts';
 import { firstCluesOf, nextStepsOf } from '../../state/derived.ts';
 import { keyLabel } from '../../state/keys/bindings.ts';
 import { hasQuietHeader, headerState, progressBannerOf } from '../../state/progress-banner.ts';
+import { headlineSays, isLabel } from '../../state/said-once.ts';
 import { type AppState, displayedData } from '../../state/state.ts';
 import { rebootReasonOf } from '../../state/versions.ts';
 import { clip, width, wrap, wrapTo } from '../text.ts';
@@ -87,6 +89,21 @@ const causeText = (
   return joinWithDots(where, [state, log].filter(Boolean).join(': '), details.includes('age') ? since : '');
 };
 
+/** Whether the headline names the services and the nodes of the cause. */
+const isNamedInHeadline = ({ id }: CauseParts, cluster: Cluster): boolean => {
+  const { nodes = [], services = [] } = cluster.causes.find((cause) => cause.id === id) ?? {};
+  const places = [
+    nodesPhrase(nodes, cluster.nodes.size),
+    listNodes(nodes),
+    `all ${nodes.length} nodes`,
+    'both nodes',
+  ];
+  return (
+    places.some((place) => headlineSays(cluster, place)) &&
+    services.every((name) => headlineSays(cluster, serviceTitle(cluster.topology, name)))
+  );
+};
+
 /** A cause with as many details as fit. `isNamedAbove` lets a long error take the room of the cause's name, too. */
 const fittedCause = (parts: CauseParts, isNamedAbove: boolean, fits: (text: string) => boolean): string => {
   const details = [...DETAILS];
@@ -102,6 +119,25 @@ const isStepInHeadline = ({ id }: CauseParts, { findings: [topFinding] }: Cluste
 /** Returns the causes outside maintenance. The others are represented by the note on their maintenance. */
 const openCauses = ({ causes, headline }: Cluster): readonly CauseParts[] =>
   (headline.causes ?? []).filter(({ id }) => !causes.some((one) => one.id === id && one.inMaintenance));
+
+/**
+ * Returns the causes without what the headline says about the first. Its line is left out if it would add nothing,
+ * unless it is one of several causes.
+ */
+const causesToList = (cluster: Cluster): readonly CauseParts[] => {
+  const causes = openCauses(cluster);
+  const [first, ...others] = causes;
+  const said = cluster.causes.find(({ id }) => id === first?.id)?.why;
+  if (first === undefined || said === undefined || !headlineSays(cluster, said)) return causes;
+  const isNamed = isNamedInHeadline(first, cluster);
+  // A word such as "stopped" may be about something else in the headline.
+  if (!isNamed && isLabel(said)) return causes;
+  // The reason may go on after a comma, for example with the number of crashes.
+  const why = first.why.slice(`${said}, `.length);
+  const log = first.log && !headlineSays(cluster, first.log) ? first.log : undefined;
+  const addsNothing = isNamed && !why && !log && others.every(({ label }) => label === 'also');
+  return addsNothing ? others : [{ ...first, why, log }, ...others];
+};
 
 /** Describes the last incident and the key that shows it, because operators often arrive after it has ended. */
 const earlierIncidentNotes = (state: AppState): readonly Item[] => {
@@ -171,17 +207,19 @@ const placeCausesAndStep = (state: AppState, budget: RowBudget) => {
   const { cluster } = displayedData(state);
   // Without a known cause, the evidence matters more than further symptoms and than a step.
   const isEvidenceFirst = cluster.headline.isUnexplained === true && firstCluesOf(state).length > 0;
-  const hasStep =
-    !isEvidenceFirst && budget.free() > 1 && nextStepsOf(state).some(({ lastResort }) => !lastResort);
-  const causes = fittingCauses(openCauses(cluster), budget, {
+  const listedCauses = causesToList(cluster);
+  const hasRowForStep = !isEvidenceFirst && budget.free() > Math.min(1, listedCauses.length);
+  const step = hasRowForStep ? nextStepsOf(state).find(({ lastResort }) => !lastResort) : undefined;
+  const hasStep = step !== undefined;
+  const causes = fittingCauses(listedCauses, budget, {
     max: isEvidenceFirst ? 1 : CAUSES_MAX,
     reservedRows: Number(hasStep),
   });
-  const stepPlaceholder: Item = { text: '' };
+  const stepPlaceholder: Item = { label: 'next', text: step?.message ?? '' };
   budget.place(...causes);
   if (hasStep) budget.place(stepPlaceholder);
   for (const cause of causes) budget.extend(cause);
-  return { causes, stepRows: budget.rowsOf(stepPlaceholder) };
+  return { causes, stepPlaceholder };
 };
 
 const firstSentenceOf = (text: string): string => text.split(/(?<=\.) /u)[0] ?? '';
@@ -200,26 +238,32 @@ const allocateRows = (state: AppState, columns: number, rows: number) => {
   budget.place(sentence);
   if (impact.text !== '') budget.place(impact);
 
-  const { causes, stepRows } = placeCausesAndStep(state, budget);
-  // Show the whole first sentence, because its verb comes after the list of what fails.
-  budget.extend(impact, firstSentenceOf(impact.text));
+  const { causes, stepPlaceholder } = placeCausesAndStep(state, budget);
+  // A headline that stands for its cause is the only place that has the error.
+  if (causesToList(cluster)[0] !== openCauses(cluster)[0]) budget.extend(sentence);
+  // Show the whole first clause, because its verb comes after the list of what fails. Paths follow after a colon.
+  budget.extend(impact, firstSentenceOf(impact.text).split(': ')[0]);
 
   // Without any cause, the message of the first quoted line matters more than further clues.
   const [firstClue] = clues;
-  if (causes.length === 0 && firstClue?.label === 'log') {
+  if (openCauses(cluster).length === 0 && firstClue?.label === 'log') {
     budget.place(firstClue);
     for (const item of [firstClue, sentence])
       budget.extend(item, clip(item.text, QUOTE_SCREEN_WIDTHS * columns));
   }
 
   const headlineNotes = headlineNotesOf(state);
+  // The advice is complete before further clues are listed, unless one of them is a change.
+  budget.place(...clues.filter(({ label }, index) => index === 0 || label === 'change'));
+  budget.extend(stepPlaceholder);
   budget.place(...clues, ...headlineNotes);
   const otherNotes = maintenanceAndHostNotes(state, budget.free());
   budget.place(...otherNotes);
 
   // The remaining rows go to texts that would otherwise be clipped.
-  for (const item of [sentence, impact, ...clues.slice(0, 1), ...headlineNotes]) budget.extend(item);
+  for (const item of [sentence, ...clues.slice(0, 1), impact, ...headlineNotes]) budget.extend(item);
   for (const cause of causes) budget.extend(cause, causeText(cause.parts, ['age']));
+  const stepRows = budget.rowsOf(stepPlaceholder);
   return { budget, sentence, impact, causes, clues, notes: [...headlineNotes, ...otherNotes], stepRows };
 };
 

@@ -10,7 +10,6 @@ import { Stack } from '../parts/boxes.tsx';
 import { type Columns, Headings, StaticTable } from '../parts/data-table.tsx';
 import { Field } from '../parts/page.tsx';
 import { Glyph, Statement } from '../parts/status.tsx';
-import { Label, Paragraph } from '../parts/text.tsx';
 import { clipAtClause, width } from '../text.ts';
 import { CAPABILITY_VERDICTS } from '../verdict-labels.ts';
 
@@ -84,7 +83,7 @@ const Summary = () => {
   const groups = Map.groupBy(useCluster().capabilities, ({ state }) => state);
   const states = WORST_FIRST.filter((state) => groups.has(state));
   const [worst] = states;
-  if (worst === undefined) return <Label tone="strong">No capabilities are described.</Label>;
+  if (worst === undefined) return null;
   const counts = states.map(
     (state) => `${groups.get(state)?.length} ${state === 'works' ? 'work' : capabilityLabel(state)}`,
   );
@@ -113,14 +112,6 @@ export const CapabilityTable = ({ isFolded }: { readonly isFolded: boolean }) =>
     useHasMitigationColumn() ? [] : capabilities.flatMap((one) => one.mitigation ?? []),
   );
   const foldedStates = isFolded ? FOLDABLE : [];
-  if (capabilities.length === 0) {
-    return (
-      <Paragraph>
-        Name in the topology file what users do: under "capabilities", and in the "impact" of each service
-        that it needs. See docs/topology.md.
-      </Paragraph>
-    );
-  }
   const items = capabilities.filter(({ state }) => !foldedStates.includes(state));
   return (
     <>

@@ -2,16 +2,19 @@
 
 import type { RequestPath } from '../../diagnose/impact/request-path.ts';
 import { causeText } from '../../diagnose/reasons/cause-text.ts';
+import { reasonText } from '../../diagnose/reasons/text.ts';
 import { useCluster } from '../../hooks/use-cluster.ts';
 import { useServiceTitle } from '../../hooks/use-service-title.ts';
 import { useSelector } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
-import { sentenceList } from '../../model/text/phrases.ts';
+import { plural, sentenceList } from '../../model/text/phrases.ts';
 import { requestPathOf } from '../../state/derived.ts';
+import { markOf, shownHealthOf } from '../../state/shown-health.ts';
+import { VerdictTable } from '../detail/fields.tsx';
 import { Region, Stack } from '../parts/boxes.tsx';
 import { Field, Page } from '../parts/page.tsx';
 import { Statement } from '../parts/status.tsx';
-import { Paragraph } from '../parts/text.tsx';
+import { Label, Paragraph } from '../parts/text.tsx';
 import { CapabilityTable, CapabilityTitle } from './capabilities.tsx';
 import { PathDiagram } from './path-diagram.tsx';
 
@@ -52,9 +55,35 @@ const Impact = () => {
   );
 };
 
+/** Lists the affected services in place of capabilities, which a discovered topology does not have. */
+const AffectedServices = () => {
+  const { services } = useSelector(shownHealthOf);
+  const { headline } = useCluster();
+  const rows = [...services.values()]
+    .filter(({ verdict, instances }) => verdict !== 'ok' && instances.length > 0)
+    .map((one) => ({
+      verdict: markOf(one),
+      name: one.name,
+      state: one.verdict,
+      reason: reasonText(one.reason),
+    }));
+  const title = rows.length === 0 ? 'No service is affected.' : `Affected: ${plural(rows.length, 'service')}`;
+  return (
+    <Page title={<Label tone="strong">{title}</Label>}>
+      <Field label="users">{headline.users}</Field>
+      <VerdictTable rows={rows} />
+      <Paragraph tone="faint" marginTop={1} paddingLeft={1}>
+        To see this in terms of what users do, name their activities in the topology file: under
+        "capabilities", and in the "impact" of each service. See docs/topology.md.
+      </Paragraph>
+    </Page>
+  );
+};
+
 /** Shows the impact below the gravest warning, as capabilities do not reflect failing requests or new log errors. */
 export const ImpactView = () => {
-  const { warnings } = useCluster();
+  const { warnings, capabilities, topology } = useCluster();
+  if (capabilities.length + topology.flow.length === 0) return <AffectedServices />;
   const warning = warnings.find(({ verdict }) => verdict === 'down') ?? warnings[0];
   return (
     <>

@@ -50,11 +50,11 @@ const SECOND_TABS = { usual: ['details', 'graphs', 'log'], withDetails: ['log'] 
 /** The ends of the rule, and the key at its right. */
 const TAB_BAR_MARGINS = 11;
 
-/** Drops tabs from the start until the open one fits into `columns`. */
+/** Drops whole tabs until the others fit into `columns`: first those after the open one, then those before it. */
 const visibleTabs = (tabs: readonly PaneTab[], open: PaneTab, columns: number): readonly PaneTab[] =>
-  tabs[0] === open || width(tabs.slice(0, tabs.indexOf(open) + 1).join('  ')) + 2 <= columns
+  tabs.length <= 1 || width(tabs.join('  ')) + 2 <= columns
     ? tabs
-    : visibleTabs(tabs.slice(1), open, columns);
+    : visibleTabs(tabs.at(-1) === open ? tabs.slice(1) : tabs.slice(0, -1), open, columns);
 
 const TabBar = ({ name, open }: { readonly name: string; readonly open: PaneTab }) => {
   const tabs = useSelector(paneTabsOf);

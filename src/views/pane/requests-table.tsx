@@ -7,11 +7,10 @@ import { useViewport } from '../../hooks/use-viewport.ts';
 import { parseResourceRef } from '../../model/resource-ref.ts';
 import { formatLatency } from '../../model/text/durations.ts';
 import { formatRate, formatShare } from '../../model/text/quantities.ts';
-import { measuredFigures } from '../../state/figures.ts';
+import { NOTABLE_ERROR_SHARE } from '../../state/figures.ts';
 import type { PathRow } from '../../state/pane/tables.ts';
 import { requestRows } from '../../state/pane/tables.ts';
 import { drawnSamples, pathTrendId, trendOf } from '../../state/trends.ts';
-import { NOTABLE_ERROR_SHARE } from '../figures.tsx';
 import type { Columns } from '../parts/data-table.tsx';
 import { curve, serviceSeries, timeAxisText } from '../sparkline.ts';
 import type { ScopeProps } from './fitted-table.tsx';
@@ -36,6 +35,8 @@ const fittedRows = (paths: ReturnType<typeof requestRows>, rows: number): readon
   });
 };
 
+const hasErrors = ({ errors = 0 }: Row): boolean => errors >= NOTABLE_ERROR_SHARE;
+
 const tone = ({ isPerNode }: Row): Tone => (isPerNode ? 'faint' : 'plain');
 
 export const RequestsTable = ({ scope }: ScopeProps) => {
@@ -58,6 +59,9 @@ export const RequestsTable = ({ scope }: ScopeProps) => {
     samples !== undefined &&
     curveColumns >= CURVE_MIN_COLUMNS &&
     ['service', 'level'].includes(parseResourceRef(scope.subject)?.kind ?? '');
+  const items = fittedRows(requestRows(state, scope), viewport.rows - 2);
+  const hasDurations = items.some(({ p95 }) => p95 !== undefined);
+  const hasDurationTotals = hasDurations && items.some(({ nodes }) => nodes.length > 1);
   const figure = { width: 6, align: 'right', tone } as const;
   const columns: Columns<Row> = [
     serviceColumn(scope),
@@ -76,27 +80,26 @@ export const RequestsTable = ({ scope }: ScopeProps) => {
     {
       ...figure,
       title: 'ERRORS',
-      tone: (row) => ((row.errors ?? 0) >= NOTABLE_ERROR_SHARE ? 'down' : tone(row)),
+      tone: (row) => (hasErrors(row) ? 'down' : tone(row)),
       cell: ({ errors = 0 }) => formatShare(errors),
     },
     { ...figure, title: '4XX', width: 5, cell: ({ rejected }) => formatShare(rejected) },
-    measuredFigures(state).has('p95') && {
+    hasDurations && {
       ...figure,
       title: 'P95',
       cell: ({ p95 }) => (p95 === undefined ? '' : formatLatency(p95)),
     },
     hasCurves && {
       title: `REQ/S, ${timeAxisText(samples.length).toUpperCase()}`,
-      tone: 'ok',
+      tone: (row) => (hasErrors(row) ? 'faint' : 'ok'),
       cell: (row) => (row.isPerNode ? '' : curveOf(row)),
     },
   ];
-  const items = fittedRows(requestRows(state, scope), viewport.rows - 2);
   return (
     <FittedTable
       columns={columns}
       items={items}
-      caption="The last 30 s, without health checks. A total has the P95 of its worst node."
+      caption={`The last 30 s, without health checks.${hasDurationTotals ? ' A total has the P95 of its worst node.' : ''}`}
     />
   );
 };

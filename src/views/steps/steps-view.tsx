@@ -27,7 +27,7 @@ import { KeyHint } from '../parts/key-hint.tsx';
 import { RowDetails } from '../parts/list.tsx';
 import { Field, Section } from '../parts/page.tsx';
 import { Cell, Label, Paragraph } from '../parts/text.tsx';
-import { width } from '../text.ts';
+import { width, wrapTo } from '../text.ts';
 
 /** The steps that are sure to help. A last resort is left to the view of all steps, which marks it as such. */
 const reliableSteps = (state: AppState): readonly NextStep[] =>
@@ -94,7 +94,8 @@ const timeTone = ({ action }: NextStep) => (action === undefined ? 'faint' : 'pl
 export const NextSteps = () => {
   const { columns, rows } = useViewport();
   const state = useSelector(headerState);
-  const steps = reliableSteps(state).slice(0, rows);
+  const textColumns = columns - LABEL_COLUMNS - 1;
+  const allSteps = reliableSteps(state);
   const stepCount = nextStepsOf(state).length;
   const textOf = (step: NextStep): string => {
     const { message, why, action, retry, expectedMs } = step;
@@ -104,13 +105,17 @@ export const NextSteps = () => {
     if (action && hasUnsafeStart(displayedCluster(state), action)) return `${message} (not known to be safe)`;
     return action && expectedMs ? `${message} (about ${spanText(expectedMs)})` : message;
   };
-  const spareColumns = columns - width(steps[0] ? textOf(steps[0]) : '');
+  const firstText = allSteps[0] ? textOf(allSteps[0]) : '';
+  // The first step is complete before a second one is listed. A retry keeps one row, because its key stands beside it.
+  const firstLines = allSteps[0]?.retry ? [firstText] : wrapTo(firstText, textColumns, rows);
+  const steps = allSteps.slice(0, Math.min(rows, rows - firstLines.length + 1));
+  const spareColumns = columns - width(firstText);
   return steps.map((step, index) => (
-    <Row key={step.id} paddingRight={1}>
+    <Row key={step.id} paddingRight={1} height={index === 0 ? firstLines.length : 1}>
       <Cell tone="column" width={LABEL_COLUMNS}>
         {index === 0 ? 'next' : 'then'}
       </Cell>
-      <Label>{textOf(step)}</Label>
+      <Label>{index === 0 ? firstLines.join('\n') : textOf(step)}</Label>
       <Spacer />
       <Box columnGap={2} flexShrink={0} marginLeft={step.retry ? 1 : 0}>
         {index === 0 && spareColumns >= COLUMNS_FOR_HINT.logs && step.manualTarget && (

@@ -7,9 +7,10 @@ import type { NodeName } from '../../model/inventory.ts';
 import type { ClusterNode } from '../../model/inventory-schema.ts';
 import { formatAge, formatLatency } from '../../model/text/durations.ts';
 import { formatCpu, formatRate, formatShare, formatSize } from '../../model/text/quantities.ts';
-import type { DependencyNode } from '../../model/topology/graph.ts';
-import { UNIT_FIGURES } from '../../state/figures.ts';
-import type { Figure, Figures } from '../../state/state.ts';
+import { type DependencyNode, dependencyForest } from '../../model/topology/graph.ts';
+import { measuredFigures, UNIT_FIGURES } from '../../state/figures.ts';
+import { type AppState, displayedData, type Figure, type Figures, treeFrame } from '../../state/state.ts';
+import { isUnnamedLevel } from '../../state/tree/rows.ts';
 import { width } from '../text.ts';
 import { createWidthBudget } from '../width-budget.ts';
 
@@ -191,4 +192,27 @@ export const sortedColumns = (
     (figure) => figure === sort || (isMeasured(measured, figure) && take(UNIT_COLUMNS[figure].width)),
   );
   return { level: 0, name, state, exceptions: 0, version: 0, figures, curved: [], sort };
+};
+
+/** The columns of the tree as it is now sorted, in a terminal that is `columns` wide. */
+export const treeColumnsOf = (state: AppState, columns: number): TreeColumns => {
+  const { topology, inventory, ui, versions = [] } = state;
+  const { sort } = treeFrame(ui);
+  const isByLevel = ui.treeMode === 'levels';
+  const indentedServices = isByLevel
+    ? topology.services.map(({ name }) => ({ name, depth: 1 }))
+    : indentByDependency(dependencyForest(topology));
+  const shape: TreeShape = {
+    nodes: inventory.nodes.map(({ name }) => name),
+    nameColumns: nameColumnsOf(indentedServices, inventory.nodes),
+    hasLevelNumbers: isByLevel && topology.levels.some((level) => isUnnamedLevel(topology, level)),
+    hasVersions: [...versions].some(([, nodeVersions]) => nodeVersions.units.some((unit) => unit.package)),
+    measured: measuredFigures(state),
+  };
+  if (sort === undefined) return treeColumns(shape, columns);
+  const longestId = [...displayedData(state).cluster.instances.keys()].reduce(
+    (max, id) => Math.max(max, width(id)),
+    0,
+  );
+  return sortedColumns({ ...shape, nameColumns: longestId + 2 }, columns, sort);
 };

@@ -11,14 +11,16 @@ import { isStandby } from '../../model/lookup.ts';
 import { listNames } from '../../model/text/name-lists.ts';
 import { plural } from '../../model/text/phrases.ts';
 import { aggregateFigures, instanceFiguresOf } from '../../state/figures.ts';
-import { displayedData } from '../../state/state.ts';
+import { repeatsHeadline } from '../../state/said-once.ts';
+import { markOf, shownHealthOf } from '../../state/shown-health.ts';
+import { type AppState, displayedData } from '../../state/state.ts';
 import type { ServiceRow, TreeRow } from '../../state/tree/rows.ts';
 import { drawnSamples, trendOf } from '../../state/trends.ts';
 import { versionText } from '../../state/versions.ts';
 import { FigureCells } from '../figures.tsx';
 import { Span, type SpanProps, Spans } from '../parts/text.tsx';
 import { width } from '../text.ts';
-import { displayedVerdict, instanceCell } from '../verdict-labels.ts';
+import { displayedVerdict, instanceCell, isNodeDead } from '../verdict-labels.ts';
 import { type NodeCells, type TreeColumns, VERDICT_COLUMNS } from './columns.ts';
 import {
   asideText,
@@ -28,6 +30,7 @@ import {
   levelNumberText,
   nodeGroups,
   serviceStateText,
+  shownServiceRow,
   stepStatus,
   toneOf,
 } from './tree-text.ts';
@@ -48,8 +51,15 @@ const Name = ({ branch, name, isPlain, width: columns }: NameProps) => (
   </>
 );
 
+/** The row's own verdict also counts failed steps, so it stands if the shown health has nothing to say. */
+const shownLevelVerdict = (state: AppState, level: LevelState): Verdict => {
+  const { verdict = 'ok' } = shownHealthOf(state).levels.find(({ number }) => number === level.number) ?? {};
+  return verdict === 'ok' ? level.verdict : verdict;
+};
+
 const Level = ({ level, isFolded }: { readonly level: LevelState; readonly isFolded: boolean }) => {
-  const { verdict, services } = level;
+  const { services } = level;
+  const verdict = useSelector((state) => shownLevelVerdict(state, level));
   const { folded } = useTheme().symbols;
   return (
     <>
@@ -99,10 +109,13 @@ const UsageCells = ({ row, columns }: RowProps<Extract<TreeRow, { kind: 'service
     [instances, figuresByInstance],
   );
   const version = useSelector((state) => (columns.version > 0 ? versionText(state, instances) : ''));
+  const isHealthy = useSelector((state) =>
+    instances.every(({ id }) => shownHealthOf(state).instances.get(id)?.verdict === 'ok'),
+  );
   const isStopped = row.kind === 'instance' && row.instance.verdict !== 'ok' && figures.uptime === undefined;
   return (
     (!isStopped || columns.sort) && (
-      <FigureCells {...columns} trend={trend} values={figures} versionText={version} />
+      <FigureCells {...columns} trend={trend} values={figures} versionText={version} isHealthy={isHealthy} />
     )
   );
 };
@@ -112,7 +125,9 @@ const GLYPH_COLUMNS = 2;
 /** The blanks before the aside, which is a faint note in the unused part of the STATE column. */
 const ASIDE_GAP = 2;
 
-const Service = ({ row, columns }: RowProps<ServiceRow>) => {
+const Service = ({ row: evaluatedRow, columns }: RowProps<ServiceRow>) => {
+  const shown = useSelector(shownHealthOf);
+  const row = useMemo(() => shownServiceRow(shown, evaluatedRow), [shown, evaluatedRow]);
   const { name: nameColumns, state: stateColumns, cells } = columns;
   const { verdict } = row.state;
   const isMarked = useSelector(({ ui }) => row.folded && row.instances.some(({ id }) => ui.marks.has(id)));
@@ -129,7 +144,7 @@ const Service = ({ row, columns }: RowProps<ServiceRow>) => {
         isPlain={verdict === 'ok'}
         width={nameColumns}
       />
-      <Mark verdict={verdict} label={label} width={verdictColumns} />
+      <Mark verdict={markOf(row.state)} label={label} width={verdictColumns} />
       <Span tone="faint" width={stateColumns - verdictColumns} text={aside && `  ${aside}`} />
       {cells === undefined ? (
         columns.exceptions > 0 && <Exceptions instances={row.instances} />
@@ -141,8 +156,12 @@ const Service = ({ row, columns }: RowProps<ServiceRow>) => {
 };
 
 const Instance = ({ row, columns }: RowProps<Extract<TreeRow, { kind: 'instance' }>>) => {
-  const { instance } = row;
-  const verdict = displayedVerdict(instance, useCluster());
+  const instance = useSelector(
+    (state) => shownHealthOf(state).instances.get(row.instance.id) ?? row.instance,
+  );
+  const cluster = useCluster();
+  const mark = displayedVerdict(instance, cluster);
+  const verdict = isNodeDead(cluster, instance.node) ? mark : instance.verdict;
   const theme = useTheme();
   const isMarked = useSelector(({ ui }) => ui.marks.has(instance.id));
   const isSorted = columns.sort !== undefined;
@@ -155,7 +174,7 @@ const Instance = ({ row, columns }: RowProps<Extract<TreeRow, { kind: 'instance'
         width={columns.name}
       />
       <Mark
-        verdict={verdict}
+        verdict={mark}
         label={columns.state > 1 ? verdict : ''}
         width={Math.min(columns.state, VERDICT_COLUMNS)}
         gap={1}
@@ -165,10 +184,15 @@ const Instance = ({ row, columns }: RowProps<Extract<TreeRow, { kind: 'instance'
   );
 };
 
-const NodeAtFault = ({ node: { name, verdict, reason, failedUnits = [] } }: { readonly node: NodeState }) => {
+const NodeAtFault = ({ node: evaluatedNode }: { readonly node: NodeState }) => {
+  const node = useSelector((state) => shownHealthOf(state).nodes.get(evaluatedNode.name) ?? evaluatedNode);
+  const { name, verdict, reason, failedUnits = [] } = node;
   const failedUnitsText = failedUnits.length > 0 && `failed: ${listNames(failedUnits.map(unitLabel))}`;
-  const label = [`Node ${name}`, reasonText(reason) || failedUnitsText].filter(Boolean).join(' · ');
-  return <Mark verdict={failedUnitsText && verdict === 'ok' ? 'degraded' : verdict} label={label} />;
+  const text = useSelector((state) =>
+    repeatsHeadline(state, reasonText(reason)) ? verdict : reasonText(reason),
+  );
+  const label = [`Node ${name}`, text || failedUnitsText].filter(Boolean).join(' · ');
+  return <Mark verdict={failedUnitsText && verdict === 'ok' ? 'degraded' : markOf(node)} label={label} />;
 };
 
 const StepRow = ({ row }: { readonly row: Extract<TreeRow, { kind: 'step' }> }) => {

@@ -1,6 +1,6 @@
 /** Builds the texts and the guide lines of the rows in the tree of services. Pure. */
 
-import { reasonText, shortText } from '../../diagnose/reasons/text.ts';
+import { reasonCell, reasonText, shortText } from '../../diagnose/reasons/text.ts';
 import type { Theme, Tone } from '../../hooks/screen/theme.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import { fieldsOf, responseValues } from '../../model/checks/kinds.ts';
@@ -20,10 +20,12 @@ import { isHardDependency, isPortOnly, isSystemOrJob } from '../../model/topolog
 import { SYSTEM_LEVEL } from '../../model/topology.ts';
 import { isStartDone, isUp, phaseOf } from '../../model/unit-state.ts';
 import { roleText } from '../../state/roles.ts';
+import { isReasonInHeadline, repeatsHeadline } from '../../state/said-once.ts';
+import type { Shown, ShownHealth } from '../../state/shown-health.ts';
 import type { AppState } from '../../state/state.ts';
 import type { ServiceRow, TreeRow } from '../../state/tree/rows.ts';
 import { NEEDS_RESTART, needsRestart } from '../../state/versions.ts';
-import { clipAtClause, width } from '../text.ts';
+import { width } from '../text.ts';
 import { displayedVerdict, WORST_FIRST } from '../verdict-labels.ts';
 
 /** Returns the tone of a verdict in the tree. Blocked and unknown are plain here, because no problem may be faint. */
@@ -37,6 +39,11 @@ export const levelName = ({ number, title }: LevelState, separator = ' · '): st
 /** Verdicts are padded to this width, so that the reasons are aligned. */
 const VERDICT_COLUMNS = 8;
 
+const firstClauseOf = (text: string): string => text.replace(/[,:] .*/u, '');
+
+const withVerdict = (verdict: Verdict, text: string): string =>
+  `${verdict.padEnd(VERDICT_COLUMNS)} ${text}`.trimEnd();
+
 /** The text of the STATE column. "no quorum: 1 of 3" is enough on its own; "blocked  by chainfire" needs both parts. */
 export const stateText = ({
   verdict,
@@ -45,36 +52,55 @@ export const stateText = ({
 }: Pick<ServiceState, 'verdict' | 'reason' | 'quorum'>): string => {
   if (reason === undefined) return verdict;
   if (verdict === 'ok' && quorum?.leader !== undefined) return `ok, leader ${quorum.leader}`;
-  if (reason.kind === 'lost-with') return shortText(reason);
   if (verdict === 'ok' || reason.kind === 'no-quorum') return reasonText(reason);
-  return `${verdict.padEnd(VERDICT_COLUMNS)} ${reasonText(reason)}`;
+  return withVerdict(verdict, reason.kind === 'lost-with' ? shortText(reason) : reasonText(reason));
 };
 
-/** "primary on node03"; undefined unless a replicated database has exactly one, and nothing else needs saying. */
+/** "primary node03"; undefined unless a replicated database has exactly one, and nothing else needs saying. */
 const primaryText = ({ topology }: AppState, { state, instances }: ServiceRow): string | undefined => {
   const [primary, secondPrimary] = instances.filter((instance) => roleText(topology, instance) === 'primary');
   const hasOtherReason = state.reason !== undefined && state.quorum === undefined;
   return primary && !secondPrimary && instances.length > 1 && !hasOtherReason
-    ? `primary on ${primary.node}`
+    ? `primary ${primary.node}`
     : undefined;
 };
 
-/** The state of a healthy service. An open port is weak evidence of health, so the row says if there is no other. */
 const healthyText = (app: AppState, row: ServiceRow): string => {
   const primary = primaryText(app, row);
-  if (row.instances.some((instance) => needsRestart(app, instance)))
-    return primary ? `${NEEDS_RESTART}, ${primary}` : NEEDS_RESTART;
-  return `${primary ?? stateText(row.state)}${isPortOnly(row.service) ? ', port only' : ''}`;
+  const isOutdated = row.instances.some((instance) => needsRestart(app, instance));
+  if (primary === undefined) return isOutdated ? NEEDS_RESTART : stateText(row.state);
+  return `${isOutdated ? NEEDS_RESTART : 'ok'}, ${primary}`;
 };
 
-/** The STATE column of a service. A reason that does not fit is replaced by its short form before it is clipped. */
+/** The row with the states that the screen shows. */
+export const shownServiceRow = (
+  { services, instances }: ShownHealth,
+  row: ServiceRow,
+): ServiceRow & { readonly state: Shown<ServiceState> } => ({
+  ...row,
+  state: services.get(row.state.name) ?? row.state,
+  instances: row.instances.map((instance) => instances.get(instance.id) ?? instance),
+});
+
+/**
+ * The STATE column of a service: its verdict, and the longest form of its reason that fits and does not repeat the
+ * headline. Nothing is cut, because the pane has the whole reason.
+ */
 export const serviceStateText = (app: AppState, row: ServiceRow, columns: number): string => {
   const { verdict, reason } = row.state;
-  if (verdict === 'ok') return clipAtClause(healthyText(app, row), columns);
+  const fits = (text: string): boolean => width(text) <= columns;
+  if (verdict === 'ok') {
+    const text = healthyText(app, row);
+    return [text, firstClauseOf(text)].find(fits) ?? verdict;
+  }
   const full = stateText(row.state);
-  const short = `${verdict}: ${shortText(reason)}`;
-  const firstClause = short.replace(/, .*/u, '');
-  return [full, short, firstClause].find((text) => width(text) <= columns) ?? clipAtClause(full, columns);
+  if (fits(full) && !isReasonInHeadline(app, reason)) return full;
+  const short = shortText(reason);
+  const memberLabel = row.instances.find((instance) => instance.verdict !== 'ok')?.label ?? '';
+  const shorterForms = [short, firstClauseOf(short), reasonCell(reason), memberLabel]
+    .filter((text) => text !== '' && text !== verdict && !repeatsHeadline(app, text))
+    .map((text) => withVerdict(verdict, text));
+  return shorterForms.find(fits) ?? verdict;
 };
 
 /** The number of an unnamed level, which stands before its first service. */
@@ -83,11 +109,17 @@ export const levelNumberText = (row: TreeRow): string =>
     ? `${row.service.level}`
     : '';
 
-/** The text after the verdict of an instance: its role, its reason, and a pending restart. */
-export const instanceText = (state: AppState, instance: InstanceState): string =>
+/** The reason of an instance, or only its label if the headline has that reason. */
+const briefReason = (state: AppState, { reason, label }: InstanceState): string => {
+  if (!isReasonInHeadline(state, reason)) return reasonText(reason);
+  return reason?.kind === 'checks' ? shortText(reason) : label;
+};
+
+/** The text after the verdict of an instance: its role, its reason, and a pending restart. A page is not brief. */
+export const instanceText = (state: AppState, instance: InstanceState, { isBrief = true } = {}): string =>
   [
     roleText(state.topology, instance),
-    reasonText(instance.reason),
+    isBrief ? briefReason(state, instance) : reasonText(instance.reason),
     needsRestart(state, instance) && NEEDS_RESTART,
   ]
     .filter(Boolean)
@@ -122,7 +154,9 @@ export const asideText = (row: ServiceRow, facts: ClusterFacts, columns: number)
   if (names !== '') return columns < width('wants …') ? '' : names;
   const hasNoCheck =
     row.service.checks.length === 0 && !row.service.groupChecks && !isSystemOrJob(row.service);
-  const note = hasNoCheck ? `${managerName(row.service.unit)} only` : reportedText(row, facts);
+  // systemd's state and an open port are weak evidence of health, so the row says if there is no other.
+  const evidence = hasNoCheck ? managerName(row.service.unit) : isPortOnly(row.service) && 'port';
+  const note = evidence ? `${evidence} only` : reportedText(row, facts);
   const visibleNote = row.state.verdict === 'ok' ? note : '';
   return width(visibleNote) <= columns ? visibleNote : '';
 };

@@ -3,25 +3,13 @@
 import { useCluster } from '../../hooks/use-cluster.ts';
 import { useDerived, useSelector } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
-import { dependencyForest } from '../../model/topology/graph.ts';
-import { measuredFigures } from '../../state/figures.ts';
 import { treeRowsOf } from '../../state/rows.ts';
-import { type AppState, displayedData, treeFrame } from '../../state/state.ts';
-import { isUnnamedLevel } from '../../state/tree/rows.ts';
 import { FigureCells } from '../figures.tsx';
 import { Row, Stack } from '../parts/boxes.tsx';
 import { EmptyList, List } from '../parts/list.tsx';
 import { Paragraph, Span, Spans } from '../parts/text.tsx';
-import { width } from '../text.ts';
 import { isNodeDead } from '../verdict-labels.ts';
-import type { TreeShape } from './columns.ts';
-import {
-  indentByDependency,
-  nameColumnsOf,
-  sortedColumns,
-  type TreeColumns,
-  treeColumns,
-} from './columns.ts';
+import { type TreeColumns, treeColumnsOf } from './columns.ts';
 import { TreeCells } from './tree-rows.tsx';
 
 const Heading = (columns: TreeColumns) => {
@@ -71,35 +59,13 @@ const Remedy = ({ children }: { readonly children: string }) => {
   );
 };
 
-const columnsOf = (state: AppState, columns: number): TreeColumns => {
-  const { topology, inventory, ui, versions = [] } = state;
-  const { sort } = treeFrame(ui);
-  const isByLevel = ui.treeMode === 'levels';
-  const indentedServices = isByLevel
-    ? topology.services.map(({ name }) => ({ name, depth: 1 }))
-    : indentByDependency(dependencyForest(topology));
-  const shape: TreeShape = {
-    nodes: inventory.nodes.map(({ name }) => name),
-    nameColumns: nameColumnsOf(indentedServices, inventory.nodes),
-    hasLevelNumbers: isByLevel && topology.levels.some((level) => isUnnamedLevel(topology, level)),
-    hasVersions: [...versions].some(([, nodeVersions]) => nodeVersions.units.some((unit) => unit.package)),
-    measured: measuredFigures(state),
-  };
-  if (sort === undefined) return treeColumns(shape, columns);
-  const longestId = [...displayedData(state).cluster.instances.keys()].reduce(
-    (max, id) => Math.max(max, width(id)),
-    0,
-  );
-  return sortedColumns({ ...shape, nameColumns: longestId + 2 }, columns, sort);
-};
-
 /** Shows the headings and the rows of the tree, in no more rows than they need. */
 export const Tree = () => {
   const { remedy } = useCluster().headline;
   const viewport = useViewport();
   const isEmpty = useSelector(({ topology }) => topology.services.length === 0);
   const rows = useSelector(treeRowsOf);
-  const columns = useDerived((state) => columnsOf(state, viewport.columns));
+  const columns = useDerived((state) => treeColumnsOf(state, viewport.columns));
   if (isEmpty && remedy !== undefined) return <Remedy>{remedy}</Remedy>;
   // With a dialog open, there may be space for little more than the row that it is about.
   const hasHeading = viewport.rows >= 3;

@@ -24,7 +24,7 @@ describe('a service', () => {
     const operator = operatorHost();
     const session = await operator.open();
     // The service's health checks still pass.
-    await session.until(/PlasmaVMC is degraded[\s\S]*plasmavmc on node02 · \/var\/lib\/plasmavmc is full/);
+    await session.until(/PlasmaVMC is degraded on node02: \/var\/lib\/plasmavmc is full/);
     await lab('fault', 'node02', 'fail', 'plasmavmc');
     await onHost('node02', 'systemctl', 'restart', '--no-block', 'plasmavmc');
     await session.until(pattern`${downOn('PlasmaVMC', 'node02', '/var/lib/plasmavmc is full')}`);

@@ -71,7 +71,7 @@ END
     );
     const operator = operatorHost();
     const session = await operator.open(100, 50);
-    await session.until(/node02 · \/var\/tmp is full/);
+    await session.until(/\/var\/tmp is full on node02/);
     await session.press('2', 'j', 'enter');
     await session.until(/df does not answer for \/mnt/);
     const [status, doctor] = await Promise.all([

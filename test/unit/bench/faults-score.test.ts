@@ -213,3 +213,10 @@ test('headerLines includes the note in the separator line below the view', () =>
   ];
   expect(headerLines(screen)).toEqual(['● All is well.', 'note A reboot is needed.']);
 });
+
+test('a headline without a line for its cause names the unit by the title of its program', () => {
+  const header = { atMs: 0, lines: ['✖ OpenLDAP is down on node01: killed by SIGKILL.'] };
+  const killed = (unit: string): Fault => ({ kind: 'kill', nodes: ['node01'], unit });
+  expect(isRightAbout([killed('slapd.service')], header)).toBe(true);
+  expect(isRightAbout([killed('munge.service')], header)).toBe(false);
+});

@@ -16,6 +16,7 @@ import type { Finding } from '../../../src/model/finding.ts';
 import type { ErrorPattern } from '../../../src/model/log.ts';
 import { assessmentOf } from '../../../src/model/lookup.ts';
 import type { Observation } from '../../../src/model/observation.ts';
+import type { Service } from '../../../src/model/topology.ts';
 import type { NodeWaits, PeerWait } from '../../../src/model/traffic.ts';
 import { evaluateSiteWith, requestFailure, siteWorldWith, trafficOn } from './web-site.ts';
 import {
@@ -152,6 +153,27 @@ describe('a client that holds most connections of a server', () => {
       hasBaseline: false,
     });
     expect(causeIds(full, leak)).toEqual(['connection-hog:pooler@node01']);
+  });
+
+  it('a proxy is not blamed for holding most connections of a struggling server behind it', () => {
+    const full = socketsOn('node01', {
+      mainClients: [{ ...connectionsTo('pooler', '10.0.0.2', 6432, 95), total: 100 }],
+      abandoned: [connectionsTo('pooler', '', 6432, 5)],
+    });
+    const world = siteWorldWith([
+      full,
+      socketsOn('node02', { pools: [connectionsTo('proxy', '10.0.0.1', 6432, 90)] }),
+    ]);
+    const kindsIf = (traits: Partial<Service>) => {
+      const services = world.topology.services.map((one) =>
+        one.name === 'proxy' ? { ...one, ...traits } : one,
+      );
+      return evaluateWorld({ ...world, topology: { ...world.topology, services } }).causes.map(
+        ({ kind }) => kind,
+      );
+    };
+    expect(kindsIf({})).toContain('connection-hog');
+    expect(kindsIf({ proxySyntax: 'haproxy' })).not.toContain('connection-hog');
   });
 
   it('when the many connections of a client all wait for a reply, slow requests are blamed on the stalled server, not on the client', () => {

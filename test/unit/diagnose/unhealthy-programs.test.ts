@@ -328,7 +328,7 @@ describe('object stores and search indexes', () => {
     ]);
     expect(diagnosisOf(await pollRecorded(world, { opensearch: [red, red, red] }))).toEqual([
       `degraded: ${degradedSentence('OpenSearch', 'all 3 nodes', 'some of its data are missing')}`,
-      'No instance is healthy: requests may fail.',
+      'No instance of OpenSearch is healthy: requests may fail.',
       'find out why (GET /_cluster/allocation/explain): opensearch on node01, node02, node03',
     ]);
   });

@@ -183,9 +183,9 @@ describe('the page of a service', () => {
   it('the page of a service says primary and standby for a replicated database, and leader and follower for a Raft group', () => {
     const database = { replication: 'async' } as const;
     expect(pageWith({})).toMatch(/node01 .* leader\n.*node02 .* follower/u);
-    expect(pageWith(database)).toMatch(/node01 .* primary\n.*node02 .* standby/u);
+    expect(pageWith(database)).toMatch(/node01 .* primary\n.*node02 .* replica/u);
     expect(pageWith(database, 'instance:flaredb@node01')).toMatch(/role +primary/u);
-    expect(pageWith(database, 'instance:flaredb@node02')).toMatch(/role +standby/u);
+    expect(pageWith(database, 'instance:flaredb@node02')).toMatch(/role +replica/u);
   });
 
   it('the page of a service shows the vote count and "the quorum holds" while all members are healthy', () => {

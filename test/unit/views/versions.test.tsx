@@ -1,8 +1,10 @@
 /** Tests how pending restarts and reboots are shown, filtered and marked. */
 
 import { expect, it } from 'vitest';
+import { instancesOf } from '../../../src/model/lookup.ts';
 import { unitIn } from '../../../src/model/unit-state.ts';
 import type { NodeVersions, UnitVersion } from '../../../src/model/versions.ts';
+import { versionText } from '../../../src/state/versions.ts';
 import { mount } from '../../helpers/mount.tsx';
 import { sampleStore } from '../../helpers/sample-cluster.ts';
 
@@ -52,4 +54,26 @@ it('clears the restart and reboot notices once the unit has restarted and the no
 
 it('warns that the restart filter is incomplete while the versions of some nodes have not been read', () => {
   expect(mount(sampleStore('healthy'), 120, 40).press('/', ...'restart')).toContain('3 nodes not read');
+});
+
+it('the launcher of a stopped instance does not make the versions mixed', () => {
+  const state = sampleStore('quorum-lost').getState();
+  const instances = instancesOf(state.cluster, 'chainfire');
+  const versions = instances.map(({ node, unit }): [string, NodeVersions] => {
+    const owner =
+      node === 'node01'
+        ? { name: 'chainfire-15', version: '15.18' }
+        : { name: 'chainfire-common', version: '248' };
+    const units = [
+      {
+        unit: 'chainfire.service',
+        invocation: unit?.invocation,
+        package: owner,
+        changed: [],
+        isPartial: false,
+      },
+    ];
+    return [node, { bootId: undefined, kernel: undefined, rebootReason: undefined, units }];
+  });
+  expect(versionText({ ...state, versions: new Map(versions) }, instances)).toBe('15.18');
 });

@@ -127,7 +127,7 @@ describe('the console on a cluster without a topology file', () => {
     // pkill fails until the process runs.
     await expect.poll(() => lab('exec', 'node03', 'pkill', '-STOP', '-f', '^systemd-stdio-bridge')).toBe('');
     await onHost('node03', 'systemctl', 'stop', 'redis-server@cart');
-    await session.until(/redis-server on node03 · stopped/);
+    await session.until(/(?:Redis|redis-server) is down on node03: stopped/);
   });
 
   it('the console reports that no node can be read when the ssh user is wrong, and sends no alert', async () => {
@@ -323,7 +323,7 @@ describe('the console on a cluster without a topology file', () => {
     await session.until(
       pattern`HAProxy fails on (?:all 2|both) nodes: no server for postgresql[\s\S]*${CAUSE_LABEL} +haproxy`,
     );
-    expect(session.text()).toMatch(/▸ patroni +● primary on/);
+    expect(session.text()).toMatch(/▸ patroni +● ok, primary/);
     await reload('s/port 8009/port 8008/');
     await session.until(healthyHeadline);
   });

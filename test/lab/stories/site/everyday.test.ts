@@ -35,7 +35,7 @@ it('shows versions, and finds what needs a restart, a reload or a reboot after a
   for (const node of ['node01', 'node02'] as const) await sh(node, 'touch /usr/sbin/php-fpm8.2');
   await sh('node02', 'echo >>/etc/nginx/nginx.conf && touch /run/reboot-required');
   const session = await operatorWithoutConfig().open(140, 50);
-  await session.until(/postgresql +● primary on node03 .* 15\.\d+/u);
+  await session.until(/postgresql +● ok, primary node03 .* 15\.\d+/u);
   await session.until(/nginx +● needs a restart .* 1\.22\.1/u);
   await session.until(/A reboot is needed on node02/u);
 

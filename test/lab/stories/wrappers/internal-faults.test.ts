@@ -64,7 +64,7 @@ it('status reports PostgreSQL faults: a lock wait, a standby that receives no WA
   expect(stdout).toMatch(
     /17-main on node01: a query \(INSERT\) waits for a lock, .* \(idle in transaction\)/,
   );
-  expect(stdout).toMatch(/17-sb on node01: the standby (?:receives no WAL|does not stream)/);
+  expect(stdout).toMatch(/17-sb on node01: the replica (?:receives no WAL|does not stream)/);
 
   await sh(NODE, 'systemctl kill -s KILL --kill-whom=main postgresql@17-main');
   await expect.poll(() => sh(NODE, 'systemctl show -P ActiveState postgresql@17-main')).toBe('failed');

@@ -95,7 +95,7 @@ describe('a lost quorum', () => {
       service.verdict,
       reasonText(service.reason),
     ]);
-    const withoutConfiguration = 'configuration lost, as documented for a loss of chainfire; its checks pass';
+    const withoutConfiguration = 'has no access to configuration while chainfire is down; its checks pass';
     expect(rows).toEqual([
       ['chainfire', 'down', 'no quorum: 1 of 3'],
       ['flaredb', 'blocked', 'by chainfire'],
@@ -313,7 +313,7 @@ describe('the headline', () => {
     const one = withSnapshot(afterPolls(healthyWorld(), 2, refusedOn('iam', 'node02')), 'node02', [
       makeUnit('iam', { activeEnterMs: NODE_CLOCK_MS - 2000 }),
     ]);
-    expect(headlineOf(one).sentence).toBe('IAM is starting on node02: 26 of 27 instances ready.');
+    expect(headlineOf(one).sentence).toBe('IAM is starting on node02: 2 of 3 instances ready.');
   });
 
   test('after a minute without data, the headline warns that the screen may be out of date', () => {

@@ -115,7 +115,7 @@ describe('a quorum during start-up', () => {
     expect(state.headline).toEqual({
       causeLabel: 'cause',
       verdict: 'starting',
-      sentence: 'Chainfire and 2 more are starting on node02: 24 of 27 instances ready.',
+      sentence: 'Chainfire and 2 more are starting on node02: 6 of 9 instances ready.',
       cause: 'chainfire on node02 · 0:04 of about 0:10',
     });
     const back = withSnapshot(afterPolls(healthyWorld(), 2, refuseConnections('flaredb@node02')), 'node02', [
@@ -169,7 +169,7 @@ describe('dependent services during start-up', () => {
     expect(state.headline).toEqual({
       causeLabel: 'cause',
       verdict: 'late',
-      sentence: 'Chainfire is late on node01: 18 of 27 instances ready.',
+      sentence: 'Chainfire is late on node01: 2 of 3 instances ready.',
       cause: 'chainfire on node01 · 0:21 (expected 0:10)',
     });
   });
@@ -307,7 +307,7 @@ describe('the headline during start-up', () => {
     expect(evaluateWorld(world).headline).toEqual({
       causeLabel: 'cause',
       verdict: 'starting',
-      sentence: 'K8sHost is starting on all 3 nodes: 24 of 27 instances ready.',
+      sentence: 'K8sHost is starting on all 3 nodes: 0 of 3 instances ready.',
       cause: 'k8shost on node01 · 0:04 of about 0:15',
     });
   });
@@ -319,7 +319,7 @@ describe('the headline during start-up', () => {
     });
     expect(evaluateWorld(world).headline).toMatchObject({
       verdict: 'late',
-      sentence: 'Chainfire is late on node02 and node03: 0 of 27 instances ready.',
+      sentence: 'Chainfire is late on node02 and node03: 0 of 3 instances ready.',
       users: 'Chainfire has no quorum yet: 0 of 3 votes, 2 needed.',
       cause: 'chainfire on node02 · 0:25 (expected 0:10)',
     });

@@ -74,7 +74,7 @@ describe('Requires= on the same node', () => {
     // The cluster itself is never blocked: it has the verdict of the cause.
     expect(evaluateWorld(world).verdict).toBe('starting');
     expect(evaluateWorld(world).headline.sentence).toBe(
-      'Chainfire is starting on node02: 25 of 27 instances ready.',
+      'Chainfire is starting on node02: 2 of 3 instances ready.',
     );
   });
 

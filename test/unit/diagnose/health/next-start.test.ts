@@ -28,13 +28,18 @@ const topology = topologyFromYaml(
   '{ name: x, services: [{ name: web, unit: web.service, impact: [{ severity: lost, text: No pages }] }] }',
 );
 
-type NodeSetUp = { unit?: Partial<UnitFacts>; manifest?: Partial<UnitManifest>; changes?: readonly Change[] };
+type NodeSetUp = {
+  unit?: Partial<UnitFacts>;
+  manifest?: Partial<UnitManifest>;
+  changes?: readonly Change[];
+  errors?: readonly string[];
+};
 
 /** Evaluates one node for each argument. By default, web has been running there for ten minutes. */
 const clusterOf = (...nodes: readonly NodeSetUp[]): Cluster =>
   evaluateWorld(
     nodes.reduce(
-      (world, { unit: facts, manifest, changes = [] }, index) => {
+      (world, { unit: facts, manifest, changes = [], errors = [] }, index) => {
         const node = nodeName(index + 1);
         return withObservations(withSnapshot(world, node, [makeUnit('web', activeFor(600_000, 0, facts))]), [
           { kind: 'connection', node, connection: { state: 'up', sinceMs: START_MS } },
@@ -44,6 +49,19 @@ const clusterOf = (...nodes: readonly NodeSetUp[]): Cluster =>
             response: { atMs: START_MS, units: [{ unit: 'web.service', parts: [], ...manifest }] },
           },
           { kind: 'changes', node, response: { atMs: START_MS, hasJournal: true, changes } },
+          {
+            kind: 'log',
+            node,
+            dropped: 0,
+            lines: errors.map((text) => ({
+              unit: 'web.service',
+              atMs: START_MS,
+              priority: 3,
+              from: 'unit',
+              invocation: 'a',
+              text,
+            })),
+          },
         ]);
       },
       worldWithTopology(topology, { nodes: nodes.length }),
@@ -97,6 +115,18 @@ describe('a running instance whose peer fails to start with the same changed fil
         clusterOf(programReplaced, { unit: failed, manifest: programWithHash('b2') }, programReplaced),
       ).confirmationText,
     ).toBeUndefined();
+  });
+
+  test('of several new files, the warning names the one that the error of the peer names', () => {
+    const parts = ['/etc/upload.conf', '/etc/web.conf'].map(
+      (path) => ({ path, role: 'configuration', hash: path, isNewer: true }) as const,
+    );
+    const peer = { unit: { ...failed, invocation: 'a' }, manifest: { parts } };
+    const errors = ['unknown directive "lisen" in /etc/web.conf:12'];
+    expect(reasonOnNode01(clusterOf({ manifest: { parts } }, peer))).toMatch(/same new upload\.conf$/u);
+    expect(reasonOnNode01(clusterOf({ manifest: { parts } }, { ...peer, errors }))).toMatch(
+      /same new web\.conf$/u,
+    );
   });
 
   test.each([
