@@ -32,7 +32,7 @@ const portsOf = ({ services }: Topology): ReadonlyMap<number, number> => {
 /** The body of a healthy answer to the check. The first node is the leader of every Raft group. */
 const bodyOf = (spec: CheckSpec, isFirst: boolean): string => {
   const response = checkKindOf(spec).healthyResponse(spec, {
-    raft: isFirst ? 'leader' : 'follower',
+    memberRole: isFirst ? 'leader' : 'follower',
     size: NODES,
   });
   return response.kind === 'http' ? response.body : '';

@@ -11,9 +11,9 @@ checks:
     path: /v1/agent/self
     fields:
       # Most nodes run an agent that is no server, and has no vote.
-      - { name: $.Config.Server, role: raft, roles: { false: non-voter } }
+      - { name: $.Config.Server, role: member-role, roles: { false: non-voter } }
       - name: $.Stats.raft.state
-        role: raft
+        role: member-role
         roles: { Leader: leader, Follower: follower, Candidate: candidate }
 quorum: {}
 group: { check: agent, field: $.Config.Datacenter }

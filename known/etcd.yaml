@@ -11,9 +11,9 @@ checks:
     path: /metrics
     # The first that says something counts. A learner has a leader, too, and would look like a follower.
     fields:
-      - { name: etcd_server_is_learner, role: raft, roles: { 1: learner } }
-      - { name: etcd_server_has_leader, role: raft, roles: { 0: candidate } }
-      - { name: etcd_server_is_leader, role: raft, roles: { 0: follower, 1: leader } }
+      - { name: etcd_server_is_learner, role: member-role, roles: { 1: learner } }
+      - { name: etcd_server_has_leader, role: member-role, roles: { 0: candidate } }
+      - { name: etcd_server_is_leader, role: member-role, roles: { 0: follower, 1: leader } }
   # Only this one fails when the database is full.
   - id: health
     kind: http

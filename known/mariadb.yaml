@@ -51,7 +51,7 @@ checks:
     kind: mariadb
     port: 3306
     fields:
-      - { name: role, role: raft, roles: { primary: leader, replica: follower, cut off: candidate } }
+      - { name: role, role: member-role, roles: { primary: leader, replica: follower, cut off: candidate } }
   # While it has too many connections, it does not say whether it belongs to a Galera cluster.
   - { id: state, kind: mariadb, port: 3306 }
 blindSpots:

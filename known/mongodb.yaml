@@ -11,9 +11,9 @@ checks:
     fields:
       - { name: state, role: status, oneOf: [primary, secondary, arbiter] }
       # So says a member that was removed from its set, and one that was never added to any.
-      - { name: isreplicaset, role: raft, roles: { true: removed } }
-      - { name: primary, role: raft, roles: { none: candidate } }
-      - { name: isWritablePrimary, role: raft, roles: { true: leader, false: follower } }
+      - { name: isreplicaset, role: member-role, roles: { true: removed } }
+      - { name: primary, role: member-role, roles: { none: candidate } }
+      - { name: isWritablePrimary, role: member-role, roles: { true: leader, false: follower } }
       - { name: voters, role: cluster-size }
 # Without a majority no member is the primary, and all are read-only.
 quorum: {}

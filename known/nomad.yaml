@@ -13,9 +13,9 @@ checks:
     path: /v1/agent/self
     fields:
       # Most nodes run an agent that is no server, and has no vote.
-      - { name: $.config.Server.Enabled, role: raft, roles: { false: non-voter } }
+      - { name: $.config.Server.Enabled, role: member-role, roles: { false: non-voter } }
       - name: $.stats.raft.state
-        role: raft
+        role: member-role
         roles: { Leader: leader, Follower: follower, Candidate: candidate }
 quorum: {}
 group: { check: agent, field: $.config.Region }

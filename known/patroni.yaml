@@ -32,7 +32,7 @@ checks:
         rejectsClients: true
         remedy: *resume
       - name: role
-        role: raft
+        role: member-role
         roles: { master: leader, primary: leader, standby_leader: leader, replica: follower }
       # A replica that receives nothing still calls itself a running replica.
       - { name: $.xlog.location, role: position }

@@ -47,8 +47,8 @@ checks:
         rejectsClients: true
         remedy: wait, or end the pause (CLIENT UNPAUSE)
       # Only a replica has it.
-      - &link { name: master_link_status, role: raft, roles: { down: candidate } }
-      - &role { name: role, role: raft, roles: { master: leader, slave: follower } }
+      - &link { name: master_link_status, role: member-role, roles: { down: candidate } }
+      - &role { name: role, role: member-role, roles: { master: leader, slave: follower } }
     send: [CLUSTER INFO, PING, INFO]
     # Without a cluster, this question would be counted as an error each time.
     matches: 'cluster_state:'

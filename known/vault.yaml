@@ -20,11 +20,11 @@ checks:
         equals: 'true'
         message: is not initialised
         remedy: join it to its group or initialise it, then unseal it
-      - { name: removed_from_cluster, role: raft, roles: { true: removed } }
+      - { name: removed_from_cluster, role: member-role, roles: { true: removed } }
       # A sealed one calls itself a standby, too.
-      - { name: $.sealed, role: raft, roles: { true: inactive } }
-      - { name: ha_connection_healthy, role: raft, roles: { false: candidate } }
-      - { name: standby, role: raft, roles: { false: leader, true: follower } }
+      - { name: $.sealed, role: member-role, roles: { true: inactive } }
+      - { name: ha_connection_healthy, role: member-role, roles: { false: candidate } }
+      - { name: standby, role: member-role, roles: { false: leader, true: follower } }
       - { name: cluster_id, role: cluster-id }
 # With its data in Consul or a database, one member is enough.
 quorum: { votes: 1 }

@@ -10,7 +10,7 @@ checks:
     path: /commands/srvr
     fields:
       - name: $.server_stats.server_state
-        role: raft
+        role: member-role
         roles: &roles
           { leader: leader, follower: follower, observer: observer, standalone: leader, read-only: inactive }
       - name: read_only
@@ -20,7 +20,7 @@ checks:
         remedy: &path check the network between the members
       # Without a quorum, the status is 200, too.
       - name: error
-        role: raft
+        role: member-role
         roles: { This ZooKeeper instance is not currently serving requests: candidate }
   # Debian's package has no web server.
   - id: state
@@ -28,9 +28,9 @@ checks:
     port: 2181
     send: srvr
     fields:
-      - { name: Mode, role: raft, roles: *roles }
+      - { name: Mode, role: member-role, roles: *roles }
       - { name: READ-ONLY, role: fault, message: *cut, remedy: *path }
-      - { name: This ZooKeeper instance, role: raft, roles: { is not currently serving requests: candidate } }
+      - { name: This ZooKeeper instance, role: member-role, roles: { is not currently serving requests: candidate } }
 quorum: {}
 group:
   port: 8080

@@ -138,7 +138,7 @@ const roleCondition = (name: string, value: string): string => {
 };
 
 const fieldRules = (field: BodyField): readonly string[] => {
-  if (field.role === 'raft')
+  if (field.role === 'member-role')
     return Object.entries(field.roles ?? {}).flatMap(([value, role]) =>
       role in ROLE_FAULTS ? `Unhealthy if ${roleCondition(field.name, value)}: ${ROLE_FAULTS[role]}.` : [],
     );
@@ -157,7 +157,7 @@ const rulesOf = (check: AnyCheck): readonly string[] => {
   const pattern = fields.length === 0 && (isHttp(check) || check.kind === 'line') ? check.matches : undefined;
   return [
     ...(pattern === undefined ? [] : [`Unhealthy if the answer does not match ${code(pattern)}.`]),
-    ...fields.filter(({ role }) => role !== 'raft' || !isRoleDerived).flatMap(fieldRules),
+    ...fields.filter(({ role }) => role !== 'member-role' || !isRoleDerived).flatMap(fieldRules),
   ];
 };
 

@@ -525,7 +525,7 @@ const instanceState = z.strictObject({
     .describe(
       'The duration of the slowest check that passed its last poll, in milliseconds. Absent if none did.',
     ),
-  raft: z
+  memberRole: z
     .enum(['leader', 'follower', 'candidate', 'learner', 'removed'])
     .optional()
     .describe(
@@ -537,7 +537,7 @@ const instanceState = z.strictObject({
     .describe(
       'This field is present if the instance reported in its last response that it is not a voting member of its group.',
     ),
-  raftSinceMs: ms.optional().describe(`When the present role and group size were first seen, ${EPOCH}.`),
+  roleSinceMs: ms.optional().describe(`When the present role and group size were first seen, ${EPOCH}.`),
   clusterSize: z.number().optional().describe('The number of voting members that the instance reports.'),
   checks: z
     .array(

@@ -189,7 +189,7 @@ samples:
 
 fields:
   name: A JSON key, a JSONPath, a Prometheus metric, or the beginning of a line.
-  role: How the value is evaluated. status must have a healthy value. fault must be absent, or must not match. connection is the state of a connection to another service. raft is the member's role. cluster-size counts the members. position is the position in the replication log. replicas counts the connected replicas. replication-id identifies the history of the data. cluster-id is the same on all members of one cluster. primary-host and primary-port name the server that a replica follows. reason is the program's own explanation of an unhealthy status. info is only displayed.
+  role: How the value is evaluated. status must have a healthy value. fault must be absent, or must not match. connection is the state of a connection to another service. member-role is the member's role. cluster-size counts the members. position is the position in the replication log. replicas counts the connected replicas. replication-id identifies the history of the data. cluster-id is the same on all members of one cluster. primary-host and primary-port name the server that a replica follows. reason is the program's own explanation of an unhealthy status. info is only displayed.
   equals: The healthy value for status and connection, or the unhealthy value for fault.
   oneOf: A list of values, in place of equals.
   warning: For status, the values that mean a warning instead of an error.
@@ -199,7 +199,7 @@ fields:
   rejectsClients: If true, an unhealthy value means that the instance rejects clients or writes.
   causedByPeer: If true, an unhealthy value is caused by another member of the group.
   remedy: The advice that is shown as the next step, instead of a restart.
-  roles: For raft, a mapping from the program's own values to roles such as leader and follower.
+  roles: For member-role, a mapping from the program's own values to roles such as leader and follower.
   service: For connection, the service to which the instance connects.
   unit: For info, what the number counts, such as VMs.
   example: For info and cluster-size, an example of the value.

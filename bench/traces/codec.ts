@@ -12,7 +12,9 @@ export type Upgrade = (fields: Fields) => Fields;
  * The upgrades from version 1 on. Stored traces are never rewritten, so append one when a field of an observation, a
  * measurement or a topology is renamed or removed.
  */
-const UPGRADES: readonly Upgrade[] = [];
+const UPGRADES: readonly Upgrade[] = [
+  (fields) => (fields.role === 'raft' && 'name' in fields ? { ...fields, role: 'member-role' } : fields),
+];
 
 const FORMAT = 'plasmatop trace';
 

@@ -48,7 +48,7 @@ const commandIntervalMs = (
 /** The parts of a response whose change wakes a stable node. */
 const significantFields = (verdict: ResponseVerdict | undefined) => [
   verdict?.reason?.kind,
-  verdict?.raft,
+  verdict?.memberRole,
   verdict?.clusterSize,
 ];
 
@@ -146,7 +146,7 @@ export const checkTasks = (options: PollTaskOptions, onNodeResponse: (node: Node
   ): void => {
     if (isDeepStrictEqual(significantFields(previous), significantFields(current))) return;
     stability?.wake(target.node);
-    if ((previous?.raft ?? current?.raft) !== undefined) wakeService(target.service);
+    if ((previous?.memberRole ?? current?.memberRole) !== undefined) wakeService(target.service);
   };
 
   /**

@@ -48,7 +48,7 @@ const toState = (instance: EvaluatedInstance, { previous, nowMs }: EvaluationInp
     mayBeSymptom,
     hasTimeToStart,
     disconnectedServices,
-    raftSeenMs,
+    roleSeenMs,
     mayBeSteppingDown,
     upMs,
     unreachable,

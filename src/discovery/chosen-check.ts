@@ -33,7 +33,7 @@ export type SendProbe = (check: CheckDefinition) => Promise<ProbeResult>;
 
 /** Returns true if the check reads whether a member is the leader. */
 export const readsRole = (check: CheckDefinition): boolean =>
-  'fields' in check && check.fields?.some(({ role }) => role === 'raft') === true;
+  'fields' in check && check.fields?.some(({ role }) => role === 'member-role') === true;
 
 export const LOOPBACK = '127.0.0.1';
 

@@ -14,7 +14,7 @@ import {
 } from '../logs/console-requests.ts';
 import { isFrontPage, responseValues } from '../model/checks/kinds.ts';
 import type { ProbeResult } from '../model/observation.ts';
-import { raftRole } from '../model/votes.ts';
+import { parseMemberRole } from '../model/votes.ts';
 import type { SendProbe } from './chosen-check.ts';
 
 const HEALTH_WORD = /^\W{0,3}(?:ok|pong|up)\W{0,3}$/iu;
@@ -82,7 +82,8 @@ const identifiesProgram = (check: CheckDefinition, result: ProbeResult): boolean
   if (check.kind === 'line') return false;
   if ('samples' in check ? hasSamples(check, result) : reportsFailure(result)) return true;
   return (
-    result.response !== undefined && interpretResponse(checkSchema.parse(check), result).raft !== undefined
+    result.response !== undefined &&
+    interpretResponse(checkSchema.parse(check), result).memberRole !== undefined
   );
 };
 
@@ -181,18 +182,20 @@ export const isVotingInstallation = async (
   return (value ?? equals) === equals;
 };
 
-type Field = { name: string; role: 'raft' | 'status'; equals?: string };
+type Field = { name: string; role: 'member-role' | 'status'; equals?: string };
 
-/** Finds the fields of a JSON response that are worth watching: a status such as `healthy`, and a Raft role. */
+/** Finds the fields of a JSON response that are worth watching: a status such as `healthy`, and a member role. */
 const fieldsIn = (result: ProbeResult): { readonly fields?: Field[] } => {
   const values = Object.entries(httpResponseOf(result)?.json ?? {});
   const status = values.find(
     ([name, value]) => /^(?:status|health)$/iu.test(name) && /^(?:healthy|ok|up|pass)$/iu.test(String(value)),
   );
-  const raft = values.find(([name, value]) => /raft|role|state/iu.test(name) && raftRole(String(value)));
+  const memberRole = values.find(
+    ([name, value]) => /raft|role|state/iu.test(name) && parseMemberRole(String(value)),
+  );
   const fields: Field[] = [];
   if (status) fields.push({ name: status[0], role: 'status', equals: String(status[1]) });
-  if (raft) fields.push({ name: raft[0], role: 'raft' });
+  if (memberRole) fields.push({ name: memberRole[0], role: 'member-role' });
   return fields.length === 0 ? {} : { fields };
 };
 

@@ -1,14 +1,14 @@
 /**
  * Interprets the response to a health check. The topology lists the fields of the response body and what each one
- * means, such as a status or a Raft role. This file derives the faults from them, and classifies failed checks. Pure.
+ * means, such as a status or a member role. This file derives the faults from them, and classifies failed checks. Pure.
  */
 import type { BodyField, JsonScalar } from '../model/checks/check-kind.ts';
 import { checkKindOf, fieldsOf, responseValues } from '../model/checks/kinds.ts';
-import type { RaftRole } from '../model/cluster.ts';
+import type { MemberRole } from '../model/cluster.ts';
 import type { Certificate, ProbeFailureKind, ProbeResult } from '../model/observation.ts';
 import type { Reason, ReasonOf, ResponseDefect } from '../model/reason.ts';
 import type { CheckSpec, ServiceName } from '../model/topology.ts';
-import { INACTIVE_ROLE, raftRole } from '../model/votes.ts';
+import { INACTIVE_ROLE, parseMemberRole } from '../model/votes.ts';
 
 type Failure = Extract<ProbeResult, { readonly ok: false }>['failure'];
 
@@ -17,7 +17,7 @@ export type ResponseVerdict = {
   readonly reason?: ReasonOf<'response' | 'no-field'>;
   /** The services that the response reports as disconnected. */
   readonly disconnectedServices: readonly ServiceName[];
-  readonly raft?: RaftRole;
+  readonly memberRole?: MemberRole;
   readonly clusterSize?: number;
 };
 
@@ -97,8 +97,8 @@ const faultDetailsOf = ({ message, rejectsClients, causedByPeer, remedy }: BodyF
 });
 
 /** Whether the topology accepts a member in this role; without a list, every role but `removed`. */
-const isAcceptedRole = ({ oneOf }: BodyField, role: RaftRole): boolean =>
-  oneOf === undefined ? role !== 'removed' : oneOf.some((name) => raftRole(name) === role);
+const isAcceptedRole = ({ oneOf }: BodyField, role: MemberRole): boolean =>
+  oneOf === undefined ? role !== 'removed' : oneOf.some((name) => parseMemberRole(name) === role);
 
 /** Whether the value means something without the name of its field, unlike a number or a boolean. */
 const isSelfExplanatory = (value: string): boolean => !/^(?:true|false|[\d.+-]*)$/u.test(value);
@@ -120,7 +120,7 @@ type BodyReading = {
   /** The fault in the overall status, which is less specific than `faults`. */
   statusFault?: StatusFault;
   missingStatusField?: string;
-  raft?: RaftRole;
+  memberRole?: MemberRole;
   /** The member reports that it is inactive, and so has no role. */
   isInactive: boolean;
   clusterSize?: number;
@@ -173,7 +173,7 @@ const readRoleField = (
   value: JsonScalar | undefined,
   json: JsonBody,
 ): void => {
-  if (reading.raft !== undefined || reading.isInactive) return;
+  if (reading.memberRole !== undefined || reading.isInactive) return;
   const roleName = value === undefined ? undefined : roleNameOf(field, String(value));
   if (roleName === undefined) {
     // A field with `roles` covers only some of the roles, so a later field may still give one.
@@ -186,8 +186,8 @@ const readRoleField = (
     reading.statusFault ??= { kind: 'status', value: INACTIVE_ROLE };
     return;
   }
-  const role = raftRole(roleName);
-  reading.raft = role;
+  const role = parseMemberRole(roleName);
+  reading.memberRole = role;
   if (role === 'candidate') {
     reading.faults.unshift({ kind: 'no-leader', ...(typeof json.term === 'number' && { term: json.term }) });
   } else if (role === undefined || !isAcceptedRole(field, role)) {
@@ -219,7 +219,7 @@ const readFields = (fields: readonly BodyField[], json: JsonBody): BodyReading =
       case 'connection':
         readDependencyField(reading, field, value);
         break;
-      case 'raft':
+      case 'member-role':
         readRoleField(reading, field, value, json);
         break;
       case 'cluster-size':
@@ -248,11 +248,11 @@ const readFields = (fields: readonly BodyField[], json: JsonBody): BodyReading =
 const verdictOf = (spec: CheckSpec, result: ProbeResult): ResponseVerdict => {
   const { response } = result;
   const values = responseValues(response);
-  const { faults, missingStatusField, disconnectedServices, raft, clusterSize } = readFields(
+  const { faults, missingStatusField, disconnectedServices, memberRole, clusterSize } = readFields(
     values === undefined ? [] : fieldsOf(spec),
     values ?? {},
   );
-  const reportedState: ResponseVerdict = { disconnectedServices, raft, clusterSize };
+  const reportedState: ResponseVerdict = { disconnectedServices, memberRole, clusterSize };
   if (result.ok && faults.length === 0)
     return missingStatusField === undefined
       ? reportedState

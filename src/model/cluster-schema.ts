@@ -68,12 +68,12 @@ export const blockerSchema = z.object({ service: z.string(), node: z.string().op
 /** What blocks an instance: another instance, or a whole service that lost its quorum. */
 export type Blocker = Shape<typeof blockerSchema>;
 
-export const raftRoleSchema = z.enum(['leader', 'follower', 'candidate', 'learner', 'removed']);
+export const memberRoleSchema = z.enum(['leader', 'follower', 'candidate', 'learner', 'removed']);
 /**
- * The Raft role that a member reports. `candidate`: has a vote and knows no leader. `learner`: copies the log and
+ * The role that a member reports. `candidate`: has a vote and knows no leader. `learner`: copies the log and
  * has no vote. `removed`: has left the group.
  */
-export type RaftRole = Shape<typeof raftRoleSchema>;
+export type MemberRole = Shape<typeof memberRoleSchema>;
 
 export const replicaSchema = z.object({
   /** `new`: never seen to be current. `unproved`: was current, but nothing shows that it still is. */

@@ -10,10 +10,10 @@ import type {
   ClockReading,
   EvaluationOptions,
   ManagedPlacement,
+  MemberRole,
   Primaries,
   PushedEvents,
   QuorumState,
-  RaftRole,
   ReplicaState,
   Verdict,
 } from './cluster-schema.ts';
@@ -143,7 +143,7 @@ export type InstanceState = {
   readonly stale: boolean;
   /** Total time of the slowest check at its last poll, ms. */
   readonly latencyMs?: number;
-  readonly raft?: RaftRole;
+  readonly memberRole?: MemberRole;
   /**
    * The role in a group without automatic failover, in which only an operator promotes a standby; kept while it is
    * down.
@@ -153,8 +153,8 @@ export type InstanceState = {
   readonly lacksPrimary?: true;
   /** The member's last answer said that it has no vote in its group; kept while it is silent. */
   readonly nonVoting?: true;
-  /** Time of the poll that first showed this Raft role and cluster size. */
-  readonly raftSinceMs?: number;
+  /** Time of the poll that first showed this member role and cluster size. */
+  readonly roleSinceMs?: number;
   /** How many members of its group have a vote, as it reports. */
   readonly clusterSize?: number;
   /** The replication state; absent unless a check of the service reports log positions. */

@@ -246,8 +246,8 @@ export const changesOn = ({ changes, manifest }: ClusterFacts, node: NodeName): 
 /** Whether only one node is watched, and the service may have group members elsewhere. No forecast is possible then. */
 export const hasUnseenPeers = (cluster: ClusterHealth, name: ServiceName): boolean => {
   if (cluster.nodes.size > 1) return false;
-  const { raft, clusterSize } = membersOf(cluster, name)[0] ?? {};
-  const isMember = cluster.services.get(name)?.quorum !== undefined || raft === 'follower';
+  const { memberRole, clusterSize } = membersOf(cluster, name)[0] ?? {};
+  const isMember = cluster.services.get(name)?.quorum !== undefined || memberRole === 'follower';
   return clusterSize === undefined ? isMember : clusterSize > 1;
 };
 

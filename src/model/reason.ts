@@ -3,7 +3,7 @@
  * its state. Code decides by a reason's `kind` and fields, never by its text; `diagnose/reasons/` formats it. A field
  * named `because` holds the underlying reason. Durations are rounded as they are displayed, so that reasons with equal
  * texts are equal values. A first-boot step is a oneshot unit that sets a service up on a new node, for example by
- * joining it to its Raft group.
+ * joining it to its group.
  */
 
 import type { BodyField } from './checks/check-kind.ts';
@@ -30,9 +30,9 @@ export type ResponseDefect =
     } & Pick<BodyField, 'message' | 'rejectsClients' | 'causedByPeer' | 'remedy'>)
   /** The service reports that its connection to another service, such as its database, is broken. */
   | { readonly kind: 'connection'; readonly field: string; readonly value: string }
-  /** The member reports a Raft role that is unknown, or that the topology does not accept. */
+  /** The member reports a role that is unknown, or that the topology does not accept. */
   | { readonly kind: 'role'; readonly field: string; readonly value: string }
-  /** The answer lacks the field that should hold the member's Raft role. */
+  /** The answer lacks the field that should hold the member's role. */
   | { readonly kind: 'no-role'; readonly field: string }
   | { readonly kind: 'no-leader'; readonly term?: number };
 

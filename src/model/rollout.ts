@@ -42,7 +42,7 @@ export const roleSchema = z.enum([
   'console-host',
 ]);
 /**
- * The role that decides a target's place in the order, usually its role in a Raft group.
+ * The role that decides a target's place in the order, usually its role in a replicated group.
  * - `down`: already down, or cut off from its group, so restarting it costs no vote.
  * - `alone`: of several leaders, the one that counts the fewest members, because the others have left it.
  * - `plain`: no member of a group, or its role is unknown.

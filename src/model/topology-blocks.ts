@@ -36,7 +36,7 @@ export const fieldBlock = ({ text, shortName, fieldName, block }: ValueSchemas) 
      * - `fault`: the instance is degraded if the answer has it; with `equals`, `oneOf` or `atLeast`, only with such a
      *   value.
      * - `connection`: the connection to another service; must equal `equals` if present.
-     * - `raft`: leader, follower or candidate; with `roles`, the word that means each of them.
+     * - `member-role`: leader, follower or candidate; with `roles`, the word that means each of them.
      * - `cluster-size`: the number of members that this one sees, or a JSONPath that finds each of them.
      * - `position`: the position in the replication log; of several such fields, the highest counts.
      * - `replicas`: how many replicas a leader feeds, or a JSONPath that finds each of them; none if it is absent.
@@ -50,7 +50,7 @@ export const fieldBlock = ({ text, shortName, fieldName, block }: ValueSchemas) 
       'status',
       'fault',
       'connection',
-      'raft',
+      'member-role',
       'cluster-size',
       'position',
       'replicas',
@@ -77,7 +77,7 @@ export const fieldBlock = ({ text, shortName, fieldName, block }: ValueSchemas) 
     causedByPeer: flag,
     /** For `status` and `fault`: the operator's remedy, where a restart does not help. */
     remedy: text.exactOptional(),
-    /** For `raft`: the role that each value means. Other values are ignored, so that another field can give it. */
+    /** For `member-role`: the role that each value means. Other values are ignored, so that another field can give it. */
     roles: z.record(z.string(), text).exactOptional(),
     /** For `connection`: the service that the instance connects to. */
     service: shortName.exactOptional(),
@@ -117,7 +117,7 @@ export const mitigationBlock = ({ text, shortName, block }: ValueSchemas) =>
     capabilities: z.array(shortName).exactOptional(),
   });
 
-/** Builds the schema of a quorum. Without a `raft` field in the checks, each healthy member counts as a vote. */
+/** Builds the schema of a quorum. Without a `member-role` field in the checks, each healthy member counts as a vote. */
 export const quorumBlock = ({ text, shortName, block }: ValueSchemas) =>
   block({
     /** The check that reports the roles. */

@@ -96,7 +96,7 @@ export const healthyProbeResult = (
   const { spec } = target;
   const isLeader = target.node.endsWith('1');
   const response = checkKindOf(spec).healthyResponse(spec, {
-    raft: isLeader ? 'leader' : 'follower',
+    memberRole: isLeader ? 'leader' : 'follower',
     size: 3,
   });
   const common = { atMs, phases: phases(latencyOf(target, round)), ok: true as const };

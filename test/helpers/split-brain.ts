@@ -12,7 +12,7 @@ export const splitBrain = (cluster: Cluster): Cluster => {
   ] as const) {
     const leader = instances.get(`chainfire@${node}`);
     if (leader === undefined) throw new Error('no such instance');
-    instances.set(leader.id, { ...leader, raft: 'leader', clusterSize });
+    instances.set(leader.id, { ...leader, memberRole: 'leader', clusterSize });
   }
   const chainfire = cluster.services.get('chainfire');
   if (chainfire?.quorum === undefined) throw new Error('no quorum');

@@ -42,11 +42,11 @@ const ASPECTS = ['role', 'member count', 'cluster id'] as const;
 type Report = Readonly<Record<(typeof ASPECTS)[number], string | undefined>>;
 
 const roleOf = (cluster: Cluster, member: InstanceState): string | undefined => {
-  const { raft, service } = member;
-  if (raft === undefined || cluster.services.get(service)?.primaries === undefined) return raft;
-  if (raft === 'leader') return 'primary';
+  const { memberRole, service } = member;
+  if (memberRole === undefined || cluster.services.get(service)?.primaries === undefined) return memberRole;
+  if (memberRole === 'leader') return 'primary';
   const upstream = upstreamOf(member, membersOf(cluster, service), cluster);
-  return `${raft === 'candidate' ? 'disconnected ' : ''}replica${upstream ? ` of ${upstream.name}` : ''}`;
+  return `${memberRole === 'candidate' ? 'disconnected ' : ''}replica${upstream ? ` of ${upstream.name}` : ''}`;
 };
 
 const reportOf = (cluster: Cluster, service: Service, node: NodeName): Report => {
@@ -111,22 +111,23 @@ const splitFault = (state: ServiceState): Fault | undefined => {
 const leadsAlone = (cluster: Cluster, service: Service, member: InstanceState): boolean => {
   const members = membersOf(cluster, service.name);
   if (member.clusterSize !== undefined)
-    return member.clusterSize === 1 && members.some((one) => one !== member && one.raft === 'leader');
+    return member.clusterSize === 1 && members.some((one) => one !== member && one.memberRole === 'leader');
   const mayFollowIt = (one: InstanceState): boolean =>
-    one.raft === 'follower' && (upstreamOf(one, members, cluster)?.member ?? member) === member;
+    one.memberRole === 'follower' && (upstreamOf(one, members, cluster)?.member ?? member) === member;
   return (
-    member.raft === 'leader' &&
+    member.memberRole === 'leader' &&
     (member.fixedRole !== undefined || hasFieldWithRole(service, 'replication-id')) &&
-    members.some((one) => one !== member && one.raft === 'leader') &&
+    members.some((one) => one !== member && one.memberRole === 'leader') &&
     !members.some(mayFollowIt)
   );
 };
 
-const isCutOff = ({ raft }: InstanceState): boolean => raft === 'candidate' || raft === 'removed';
+const isCutOff = ({ memberRole }: InstanceState): boolean =>
+  memberRole === 'candidate' || memberRole === 'removed';
 
 /** Whether the member takes part in a group. Without a role, only its health can tell. */
 const takesPart = (member: InstanceState): boolean =>
-  member.raft === undefined
+  member.memberRole === undefined
     ? verdictIgnoringSplit(member) === 'ok' || passesChecks(member)
     : !isCutOff(member);
 
@@ -155,8 +156,8 @@ const lossesOf = (before: Cluster, after: Cluster, { service }: StepGroup): read
   // The diagnosis cannot see a loop if the replicas name no primary, or name it by an alias.
   const isDemoted =
     after.services.get(service.name)?.primaries !== undefined &&
-    ['leader', 'follower'].every((role) => oldMembers.some(({ raft }) => raft === role)) &&
-    members.every(({ raft }) => raft === 'follower');
+    ['leader', 'follower'].every((role) => oldMembers.some(({ memberRole }) => memberRole === role)) &&
+    members.every(({ memberRole }) => memberRole === 'follower');
   return [
     cutOffNodes.length > 0 && `on ${shortList(cutOffNodes, MAX_LISTED)} has lost its group`,
     size > 0 && size < oldSize && 'has fewer members than before',
@@ -175,7 +176,7 @@ const outstandingWork = (cluster: Cluster, { service, node }: StepGroup): readon
     }),
   );
   const members = membersOf(cluster, service.name);
-  const isLedByPeer = members.some((one) => one.node !== node && one.raft === 'leader');
+  const isLedByPeer = members.some((one) => one.node !== node && one.memberRole === 'leader');
   const stoppedPeers = members.filter((one) => !isLedByPeer && one.node !== node && !isRunning(one));
   return [
     ...openSteps,
@@ -184,11 +185,11 @@ const outstandingWork = (cluster: Cluster, { service, node }: StepGroup): readon
   ];
 };
 
-const isRunning = ({ raft, unit }: InstanceState): boolean => raft !== undefined || isUp(unit);
+const isRunning = ({ memberRole, unit }: InstanceState): boolean => memberRole !== undefined || isUp(unit);
 
 /** Whether the members of the service can report anything that could be compared. */
 export const reportsGroup = (cluster: Cluster, service: Service): boolean =>
-  (['raft', 'cluster-size', 'cluster-id'] as const).some((role) => hasFieldWithRole(service, role)) ||
+  (['member-role', 'cluster-size', 'cluster-id'] as const).some((role) => hasFieldWithRole(service, role)) ||
   membersOf(cluster, service.name).some(({ fixedRole }) => fixedRole !== undefined);
 
 const notCompared = (why: string) =>

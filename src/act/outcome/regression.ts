@@ -155,8 +155,10 @@ const reloadEvidence = (
 /** Counts the quorum leaders among the instances that the plan restarts. */
 const countLeaders = ({ instances }: Cluster, { target, units, propagatesTo }: Plan): number =>
   [...instances.values()].filter(
-    ({ node, raft, unit }) =>
-      node === target.node && raft === 'leader' && [...units, ...propagatesTo].includes(unit?.unit ?? ''),
+    ({ node, memberRole, unit }) =>
+      node === target.node &&
+      memberRole === 'leader' &&
+      [...units, ...propagatesTo].includes(unit?.unit ?? ''),
   ).length;
 
 /** Inspects the units again, and turns a provisional success into the final result. Never rejects. */

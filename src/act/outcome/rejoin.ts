@@ -40,7 +40,7 @@ type ConnectionsByNode = ReadonlyMap<NodeName, readonly UnitConnection[]>;
 const membersWithoutRoles = (cluster: Cluster, instances: readonly InstanceState[]): readonly Member[] =>
   instances.flatMap((instance) => {
     const service = serviceByName(cluster.topology, instance.service);
-    if (service === undefined || instance.raft !== undefined || !isUp(instance.unit)) return [];
+    if (service === undefined || instance.memberRole !== undefined || !isUp(instance.unit)) return [];
     const peers = membersOf(cluster, service.name)
       .flatMap(({ node, unit }) =>
         node !== instance.node && isUp(unit) && isSshUp(cluster, node) ? node : [],

@@ -192,6 +192,6 @@ export const unreadBalancer = (cluster: Cluster, instance: InstanceState): strin
  * member by its role, so a member that reports one may be down by design.
  */
 export const rejectingPool = (cluster: Cluster, instance: InstanceState): string | undefined =>
-  instance.raft === undefined
+  instance.memberRole === undefined
     ? poolMemberships(cluster, instance).find(({ state }) => state === 'down')?.pool
     : undefined;

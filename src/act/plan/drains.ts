@@ -117,7 +117,7 @@ const decisionsFor = (
       return commands && commandDecision(input, front, commands, isInterrupted);
     }),
     // A balancer selects a member with a role by that role, and its connections outlast any wait.
-    ...(instance.raft === undefined ? poolMemberships(cluster, instance) : [])
+    ...(instance.memberRole === undefined ? poolMemberships(cluster, instance) : [])
       .filter(({ front }) => commandsOf(front) === undefined)
       .map((membership) => haproxyDecision(input, membership, isInterrupted)),
   ];

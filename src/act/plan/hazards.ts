@@ -49,7 +49,7 @@ const interruptedServices = ({ topology, changes }: ChangeSet): readonly Service
 const mayRun = ({ unit }: InstanceState): boolean => unit === undefined || !isDownForGood(unit);
 
 /**
- * Warns if the service's member on this node may have writes that no replica has. `raft` is a member's role: a `leader`
+ * Warns if the service's member on this node may have writes that no replica has. `memberRole` is a member's role: a `leader`
  * is the primary. The service has a `quorum` if its members elect their primary.
  */
 const failoverHazard = ({ cluster, changes, node }: HazardInput, service: Service): string | undefined => {
@@ -58,17 +58,17 @@ const failoverHazard = ({ cluster, changes, node }: HazardInput, service: Servic
   const members = membersOf(cluster, name).filter(mayRun);
   const targetMember = members.find((member) => member.node === node);
   if (targetMember === undefined) return undefined;
-  const role = targetMember.raft;
+  const role = targetMember.memberRole;
   if (role === 'candidate' && !electsPrimary)
     return `${name} on ${node} has lost its primary, and may hold the only copy of the data`;
 
-  const replicas = members.filter((member) => member !== targetMember && member.raft !== 'leader');
+  const replicas = members.filter((member) => member !== targetMember && member.memberRole !== 'leader');
   const isDown = targetMember.unit !== undefined && !isUp(targetMember.unit);
   if (isDown || replicas.length === 0) return undefined;
 
   const lossWarning = `writes that only ${node} has may be lost`;
   if (role === undefined) {
-    const isAnotherElected = electsPrimary && members.some(({ raft }) => raft === 'leader');
+    const isAnotherElected = electsPrimary && members.some(({ memberRole }) => memberRole === 'leader');
     return isAnotherElected ? undefined : `${name} on ${node} may be the primary: ${lossWarning}`;
   }
   if (role !== 'leader') return undefined;
@@ -108,14 +108,14 @@ export const projectAfterStarts = (
 /** Returns the databases without an election whose member on this node is restarted, and has one of the `roles`. */
 const restartedWithRole = (
   input: ChangeSet,
-  ...roles: readonly InstanceState['raft'][]
+  ...roles: readonly InstanceState['memberRole'][]
 ): readonly Service[] =>
   interruptedServices({ ...input, changes: changesOfKind(input.changes, 'restart') }).filter(
     (service) =>
       replicatesAsynchronously(service) &&
       service.quorum === undefined &&
       membersOf(input.cluster, service.name).some(
-        ({ node, raft }) => node === input.node && roles.includes(raft),
+        ({ node, memberRole }) => node === input.node && roles.includes(memberRole),
       ),
   );
 
@@ -162,7 +162,7 @@ const probableGroupHazards = (input: HazardInput): readonly string[] => {
     const keepsMajority = 2 * healthyPeerCount > members.length + unreadNodes(cluster, service.name).length;
     const isDispensable = keepsMajority || targetMember.verdict === 'down' || members.length === 1;
     if (areAllPeersHealthy && isDispensable) return [];
-    if (replicatesAsynchronously(service) && targetMember.raft === 'follower')
+    if (replicatesAsynchronously(service) && targetMember.memberRole === 'follower')
       return `${service.name} on ${input.node} is a replica: if it is a synchronous one, writes will wait for it`;
     return `${service.name} may stop working without this instance: its instances connect to each other on port ${port}, so they may need a quorum or a primary`;
   });

@@ -1,5 +1,5 @@
 /**
- * Decides which members of a quorum group have a vote now, and how certain that count is. A member's `raft` field is
+ * Decides which members of a quorum group have a vote now, and how certain that count is. A member's `memberRole` field is
  * its role, such as leader, follower or candidate, and is undefined if no check reports one. Pure.
  */
 
@@ -34,13 +34,13 @@ export const holdsVote = (cluster: Cluster, service: Service, node: NodeName): b
   // A leader or a follower implies a majority. If too few of them are seen, running members that report no role may be
   // the rest.
   const mayVote = (member: InstanceState): boolean =>
-    leadsOrFollows(member) || (isVoter(member) && member.raft === undefined && isRunning(member.unit));
+    leadsOrFollows(member) || (isVoter(member) && member.memberRole === undefined && isRunning(member.unit));
   const seenVoteCount = members.filter(leadsOrFollows).length;
   const mayHaveUnseenVotes =
     seenVoteCount > 0 && seenVoteCount < quorum.needed && members.filter(mayVote).length >= quorum.needed;
   if (mayHaveUnseenVotes && mayVote(targetMember)) return undefined;
   // If the role is only assumed from the member's health, it is no vote while the group has lost its quorum.
-  const isAssumed = cluster.instances.get(targetMember.id)?.raft === undefined;
+  const isAssumed = cluster.instances.get(targetMember.id)?.memberRole === undefined;
   if (leadsOrFollows(targetMember)) return !isAssumed || quorum.status !== 'lost';
   // A candidate's vote counts while an election that can succeed is under way.
   if (isVoting(targetMember)) return quorum.status === 'held' && seenVoteCount < quorum.needed;
@@ -54,13 +54,15 @@ const reportsHealth = (check: CheckSpec): boolean => {
 };
 
 /** Whether the member calls itself a follower, but also reports that it is stopped or recovering. */
-const isUnhealthyFollower = (service: Service, { raft, checks }: InstanceState): boolean =>
-  raft === 'follower' &&
+const isUnhealthyFollower = (service: Service, { memberRole, checks }: InstanceState): boolean =>
+  memberRole === 'follower' &&
   checks.some(
     ({ name, reason }) =>
       reason?.kind === 'response' &&
       reason.defects.some(({ kind }) => kind === 'status') &&
-      service.checks.some((spec) => spec.id === name && fieldsOf(spec).some(({ role }) => role === 'raft')),
+      service.checks.some(
+        (spec) => spec.id === name && fieldsOf(spec).some(({ role }) => role === 'member-role'),
+      ),
   );
 
 /** Whether one of the member's checks gets no response. That may be the port on which it votes. */
@@ -95,7 +97,7 @@ export const quorumUncertainty = (
   if (isolatedNodes.length > 0) return `${nodesPhrase(isolatedNodes, 0)} cannot be reached by all members`;
   // The remaining doubts concern the group's size, which matters only for a majority, and only if no member reports it.
   if (!needsMajority || allMembers.some(({ clusterSize }) => clusterSize !== undefined)) return undefined;
-  if (allMembers.filter(({ raft }) => raft === 'follower').length === members.length)
+  if (allMembers.filter(({ memberRole }) => memberRole === 'follower').length === members.length)
     return 'its leader is not watched, so its size is not known';
   const silentNodes = unreadNodes(cluster, service.name);
   return silentNodes.length > 0 && certainVotes < votesNeeded(expected + silentNodes.length)

@@ -96,7 +96,7 @@ const mayBeAwaited = ({ cluster, topology, snapshot, node, step }: StepRun): boo
   return (
     (blocksUnit || cluster.instances.values().some(isWaiting)) &&
     !instancesOn(cluster, node).some(
-      (one) => isDatabase(serviceOf(one)) && isUp(one.unit) && one.raft !== 'follower',
+      (one) => isDatabase(serviceOf(one)) && isUp(one.unit) && one.memberRole !== 'follower',
     )
   );
 };
@@ -143,7 +143,8 @@ const unprotectedDatabase = ({ cluster, topology, node }: NodeFacts): InstanceSt
     const others = membersOf(cluster, service.name).filter((member) => member !== instance);
     if (others.length === 0 && unseenMembersText(cluster, service.name) === undefined) return false;
     return (
-      instance.raft === 'leader' || !others.some((member) => member.raft === 'leader' && !doesNoWork(member))
+      instance.memberRole === 'leader' ||
+      !others.some((member) => member.memberRole === 'leader' && !doesNoWork(member))
     );
   });
 

@@ -54,7 +54,7 @@ const poolObstacle = (
   if (state === 'unread') return `the log of ${pool} could not be read, so ${peer.node} may be drained`;
   if (state === 'drained') return `${pool} has taken ${peer.node} out of service`;
   // The balancer turns to a member with a role once that role changes, and to a repaired one once it works.
-  if (peer.raft !== undefined || repairedBefore.has(peer.id)) return undefined;
+  if (peer.memberRole !== undefined || repairedBefore.has(peer.id)) return undefined;
   if (state === 'down') return `${pool} has marked ${peer.node} as down`;
   // Not every way to drain a server is logged: a weight of 0 is not.
   const isUnused = getsNoRequests(trafficAt(cluster, front), trafficAt(cluster, own.front));

@@ -106,16 +106,16 @@ const replicationSafety = (input: SafetyInput, member: Member): Safety => {
   const { service, instance } = member;
   const peers = remainingMembers(input, member).filter(({ node }) => node !== input.node);
   const isElected = service.quorum !== undefined;
-  if (instance.raft === 'leader') {
+  if (instance.memberRole === 'leader') {
     if (!isElected) return unproved('it is a primary, and no replica is known to take over by itself');
     const successor = peers.find((peer) => canTakeOver(peer) && peer.replica?.status === 'current');
     return successor
       ? safe(`an up-to-date replica on ${successor.node} can take over`)
       : unproved('it is the primary, and no healthy replica is known to be up to date');
   }
-  const isReplica = isElected || instance.raft !== undefined || instance.replica?.status === 'behind';
+  const isReplica = isElected || instance.memberRole !== undefined || instance.replica?.status === 'behind';
   if (!isReplica) return unproved('it may be a primary');
-  const primary = peers.find((peer) => peer.raft === 'leader' && !doesNoWork(peer));
+  const primary = peers.find((peer) => peer.memberRole === 'leader' && !doesNoWork(peer));
   return primary
     ? safe(`it is a replica, and the primary on ${primary.node} keeps running`)
     : unproved('it is a replica, and no primary is known to work meanwhile');
@@ -125,8 +125,10 @@ const replicationSafety = (input: SafetyInput, member: Member): Safety => {
 const mayBePrimary = ({ cluster }: SafetyInput, { service, instance }: Member): boolean => {
   if (!replicatesAsynchronously(service))
     return isDatabase(service) && !service.quorum && isUp(instance.unit);
-  if (instance.raft !== undefined) return instance.raft === 'leader';
-  return isUp(instance.unit) && membersOf(cluster, service.name).every(({ raft }) => raft !== 'leader');
+  if (instance.memberRole !== undefined) return instance.memberRole === 'leader';
+  return (
+    isUp(instance.unit) && membersOf(cluster, service.name).every(({ memberRole }) => memberRole !== 'leader')
+  );
 };
 
 /** Decides whether the service can do without this member, whose unit may be running. */

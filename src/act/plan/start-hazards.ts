@@ -19,7 +19,7 @@ import type { ChangeSet } from './changes.ts';
 import { isOneShotUnit } from './one-shots.ts';
 
 const hasPrimaryElsewhere = (cluster: Cluster, { service, node }: InstanceState): boolean =>
-  membersOf(cluster, service).some((one) => one.node !== node && one.raft === 'leader');
+  membersOf(cluster, service).some((one) => one.node !== node && one.memberRole === 'leader');
 
 /** A database does not shut down by itself, even if no log says who stopped it. A group with elections has its own rules. */
 const isStoppedDatabase = (cluster: Cluster, instance: InstanceState): boolean => {

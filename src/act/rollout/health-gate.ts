@@ -114,17 +114,17 @@ export const baselineOf = (
 };
 
 const reportsVotes = ({ target }: CheckFacts): boolean =>
-  fieldsOf(target.spec).some(({ role }) => role === 'raft');
+  fieldsOf(target.spec).some(({ role }) => role === 'member-role');
 
 /**
  * Whether a check has reported the member's state since `sinceMs`. A member without a leader answers 503 together with
- * its Raft state. That response counts too, because the leader that it waits for may never come.
+ * its role. That response counts too, because the leader that it waits for may never come.
  */
 const hasRespondedSince = ({ target, last }: CheckFacts, sinceMs: number): boolean =>
   last !== undefined &&
   last.atMs >= sinceMs &&
   (last.ok ||
-    (isWrongResponse(last.failure.kind) && interpretResponse(target.spec, last).raft !== undefined));
+    (isWrongResponse(last.failure.kind) && interpretResponse(target.spec, last).memberRole !== undefined));
 
 /**
  * Returns the first member whose vote is counted, but not confirmed by a response since `sinceMs`. A vote is still
@@ -138,7 +138,7 @@ const unconfirmedVoter = (
 ): NodeName | undefined =>
   members.find((node) => {
     const member = cluster.instances.get(instanceId(service, node));
-    if (member?.raft === undefined) return false;
+    if (member?.memberRole === undefined) return false;
     const polls = member.checks.flatMap(({ id }) => cluster.facts.checks.get(id) ?? []).filter(reportsVotes);
     return polls.some((check) => !hasRespondedSince(check, sinceMs));
   });
@@ -234,7 +234,7 @@ const replicationObjection = (baseline: Baseline, cluster: Cluster): string | un
     (instance) =>
       baseline.healthy.has(instance.id) &&
       baseline.upToDateReplicas.has(instance.id) &&
-      instance.raft !== 'leader' &&
+      instance.memberRole !== 'leader' &&
       !isUpToDate(instance),
   );
   return replica && `waiting for ${replica.service} on ${replica.node} to catch up with its leader`;

@@ -50,12 +50,18 @@ export const roleOf = (cluster: Cluster, { target, customCommand }: Step): StepR
   const instance = instanceAt(cluster, target);
   // While this leader still leads, restarting another member may take a vote that the real group needs.
   if (loneLeader(target.service, cluster)?.node === target.node) return 'alone';
-  if (instance?.raft === 'leader' || cluster.services.get(target.service)?.quorum?.leader === target.node) {
+  if (
+    instance?.memberRole === 'leader' ||
+    cluster.services.get(target.service)?.quorum?.leader === target.node
+  ) {
     return 'leader';
   }
-  if (instance?.raft === 'follower') return 'follower';
+  if (instance?.memberRole === 'follower') return 'follower';
   // A candidate is cut off if the other members have a leader.
-  if (instance?.raft === 'candidate' && cluster.services.get(target.service)?.quorum?.leader !== undefined)
+  if (
+    instance?.memberRole === 'candidate' &&
+    cluster.services.get(target.service)?.quorum?.leader !== undefined
+  )
     return 'down';
   return instance?.verdict === 'down' || instance?.verdict === 'late' ? 'down' : 'plain';
 };

@@ -187,10 +187,10 @@ export const METRICS = {
     '1 for the state of a unit that is not active, and how its last run ended; absent while it is active',
     ({ unit }) => (unit && !isRunning(unit) ? [unitLabels(unit)] : []),
   ),
-  plasmatop_raft_role: instances.flags(
+  plasmatop_member_role: instances.flags(
     ['role'],
-    '1 for the role that a member of a Raft service reports; absent while it reports none',
-    ({ raft }) => (raft ? [{ role: raft }] : []),
+    '1 for the role that a member of a replicated service reports; absent while it reports none',
+    ({ memberRole }) => (memberRole ? [{ role: memberRole }] : []),
   ),
   plasmatop_instance_data_age_seconds: newestProbes.gauge(
     'Age of the newest check result of a service on one node; absent before the first',
@@ -232,29 +232,30 @@ export const METRICS = {
     ({ cluster }) => cluster.causes.length,
   ),
   plasmatop_quorum_votes: quorums.gauge(
-    'Members of a Raft service that lead or follow; without a quorum, those that answer',
+    'Members of a service with a quorum that lead or follow; without a quorum, those that answer',
     ({ votes }) => votes,
   ),
   plasmatop_quorum_votes_needed: quorums.gauge(
-    'Votes that a Raft service needs for its quorum',
+    'Votes that a service needs for its quorum',
     ({ needed }) => needed,
   ),
   plasmatop_quorum_members: quorums.gauge(
-    'Voting members of a Raft service, up or down: as configured, or as the members report if that is more',
+    'Voting members of a service with a quorum, up or down: as configured, or as the members report if that is more',
     ({ expected }) => expected,
   ),
   plasmatop_quorum_state: quorums.stateSet(
     'state',
     ['held', 'lost', 'forming', 'unknown'],
-    'State of the quorum of a Raft service',
+    'State of the quorum of a service',
     ({ status }) => status,
   ),
-  plasmatop_quorum_leader_known: quorums.gauge('1 if the leader of a Raft service is known', ({ leader }) =>
-    Number(leader !== undefined),
+  plasmatop_quorum_leader_known: quorums.gauge(
+    '1 if the leader of a service with a quorum is known',
+    ({ leader }) => Number(leader !== undefined),
   ),
   plasmatop_quorum_fault: quorums.gauges(
     ['fault'],
-    '1 while the members of a Raft service contradict each other in this way; several faults can be present',
+    '1 while the members of a service with a quorum contradict each other in this way; several faults can be present',
     ({ faults }) => FAULTS.map((fault) => [{ fault }, Number(faults.some(({ kind }) => kind === fault))]),
   ),
   plasmatop_certificate_expiry_timestamp_seconds: instances.gauge(

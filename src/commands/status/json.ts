@@ -134,7 +134,15 @@ const instanceJson = (instance: InstanceState, cluster: Cluster) => ({
   missingStep: instance.missingStep,
   cause: causeOf(cluster, instance)?.id,
   ...pick(instance, 'sinceMs', 'downSinceMs', 'ageMs', 'stale', 'latencyMs', 'healthyRunStartMs'),
-  ...pick(instance, 'raft', 'nonVoting', 'raftSinceMs', 'clusterSize', 'certificateNotAfterMs', 'insecure'),
+  ...pick(
+    instance,
+    'memberRole',
+    'nonVoting',
+    'roleSinceMs',
+    'clusterSize',
+    'certificateNotAfterMs',
+    'insecure',
+  ),
   checks: instance.checks.map((check) => ({
     ...pick(check, 'id', 'name', 'verdict'),
     reason: reasonText(check.reason),

@@ -66,7 +66,7 @@ services:
         fields:
           - { name: status, role: status, equals: healthy }
           # The document shows a leader and a follower. A learner is as well as they are, and has no vote.
-          - { name: raft, role: raft, oneOf: [leader, follower, learner], example: leader }
+          - { name: raft, role: member-role, oneOf: [leader, follower, learner], example: leader }
           - { name: cluster_size, role: cluster-size, example: 3 }
     impact:
       - { severity: lost, text: Total cluster failure, capabilities: [control-plane, networks, volumes] }
@@ -141,7 +141,7 @@ services:
         json: true
         fields:
           - { name: status, role: status, equals: healthy }
-          - { name: raft, role: raft, oneOf: [leader, follower, learner], example: follower }
+          - { name: raft, role: member-role, oneOf: [leader, follower, learner], example: follower }
           - { name: chainfire, role: connection, service: chainfire, equals: connected }
     impact:
       - { severity: lost, text: Metrics not collected, capabilities: [metrics] }

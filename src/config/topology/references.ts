@@ -14,7 +14,7 @@ import {
   unitSet,
 } from '../../model/topology/service-units.ts';
 import type { CheckSpec, Service, Step, Topology, UnitName } from '../../model/topology.ts';
-import { RAFT_ROLE_NAMES } from '../../model/votes.ts';
+import { MEMBER_ROLE_NAMES } from '../../model/votes.ts';
 import { nearestName, suggestName } from './names.ts';
 import type { Path, Report } from './parse-yaml.ts';
 
@@ -196,8 +196,12 @@ const checkHealthChecks = (
     report(['quorum', 'check'], `there is no check ${check} in ${name}`, suggestName(check, ids));
   else if (spec.group)
     report(['quorum', 'check'], `check ${check} speaks for the whole group`, 'name a check of each member');
-  else if (!fieldsOf(spec).some((field) => field.role === 'raft'))
-    report(['quorum', 'check'], `check ${check} reports no Raft role`, 'give it a field with "role: raft"');
+  else if (!fieldsOf(spec).some((field) => field.role === 'member-role'))
+    report(
+      ['quorum', 'check'],
+      `check ${check} reports no member role`,
+      'give it a field with "role: member-role"',
+    );
 };
 
 /** Validates the checks of known software. Port checks may share an id there, because they are alternatives. */
@@ -222,7 +226,7 @@ const checkFields = (
       if (field.service !== undefined) checkServiceName(field.service, ['service'], report);
       for (const other of referencedFields(field).filter((one) => !fields.some(({ name }) => name === one)))
         report([], `the check has no field ${other}`, 'add it, with "role: info"');
-      if (field.role === 'raft') checkRoles(field, report);
+      if (field.role === 'member-role') checkRoles(field, report);
       const missingKey = missingKeyOf(field);
       if (missingKey !== undefined)
         report([], `a ${field.role} field needs "${missingKey}"`, `add "${missingKey}:" to ${field.name}`);
@@ -232,8 +236,8 @@ const checkFields = (
 
 const checkRoles = ({ oneOf = [], roles }: BodyField, report: Report): void => {
   const checkRole = (roleName: string, ...path: Path): void => {
-    if (!RAFT_ROLE_NAMES.includes(roleName.toLowerCase()))
-      report(path, `${roleName} is not a Raft role`, `use one of ${RAFT_ROLE_NAMES.join(', ')}`);
+    if (!MEMBER_ROLE_NAMES.includes(roleName.toLowerCase()))
+      report(path, `${roleName} is not a member role`, `use one of ${MEMBER_ROLE_NAMES.join(', ')}`);
   };
   // `roles` maps the values that the program reports to the standard role names.
   for (const [position, roleName] of oneOf.entries())

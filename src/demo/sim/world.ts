@@ -240,7 +240,7 @@ export class World {
    */
   response(node: NodeName, service: ServiceName, spec: CheckSpec): HealthResponse {
     const raft = this.raft(service);
-    const member = { raft: raft?.role(node) ?? 'follower', size: raft?.clusterSize(node) ?? 1 };
+    const member = { memberRole: raft?.role(node) ?? 'follower', size: raft?.clusterSize(node) ?? 1 };
     const healthy = checkKindOf(spec).healthyResponse(spec, member);
     const plainText = 'text/plain; charset=utf-8';
     if (healthy.kind !== 'http') return { status: 404, contentType: plainText, body: 'not found' };
@@ -252,7 +252,7 @@ export class World {
     );
     const isJoining = raft?.isMember(node) === false;
     const otherError =
-      member.raft === 'candidate'
+      member.memberRole === 'candidate'
         ? 'no leader'
         : disconnectedFields[0] && `${disconnectedFields[0].name} disconnected`;
     const error = isJoining ? 'not a member yet' : otherError;

@@ -34,7 +34,7 @@ const ROLES_BY_SEVERITY = ['warning', 'anomaly', 'notice'] as const;
 /** Whether the members of the service have different roles, such as primary and replica. */
 const hasMemberRoles = ({ quorum, replication, titles, checks }: Service): boolean =>
   Boolean(quorum ?? replication ?? titles?.roles) ||
-  checks.flatMap(fieldsOf).some(({ role }) => role === 'raft');
+  checks.flatMap(fieldsOf).some(({ role }) => role === 'member-role');
 
 const namesText = (backend: Backend, servers: readonly UnusableServer[]): string => {
   const names = servers.map(({ name }) => name).toSorted();

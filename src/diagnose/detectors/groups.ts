@@ -24,7 +24,7 @@ import type { Proposal } from '../steps/proposal.ts';
 import { lastResortRestarts, manualStep } from '../steps/proposal.ts';
 import type { Detection, Detector } from './detector.ts';
 
-const roleSince = ({ raftSinceMs, sinceMs }: InstanceState): number => raftSinceMs ?? sinceMs;
+const roleSince = ({ roleSinceMs, sinceMs }: InstanceState): number => roleSinceMs ?? sinceMs;
 
 const degradedText = ({ name, reason }: ServiceState, { topology }: ClusterHealth): string =>
   `${serviceTitle(topology, name)} is degraded: ${reasonText(reason)}.`;
@@ -84,7 +84,7 @@ const splitGroupSteps = (cause: Finding, cluster: Cluster): readonly Proposal[] 
   const nodes = concurrentLeadersOf(group);
   if (nodes.length === 0) {
     const smallestFirst = instancesAmong(cluster, cause.subjects).toSorted(
-      (a, b) => (a.clusterSize ?? 0) - (b.clusterSize ?? 0) || (a.raftSinceMs ?? 0) - (b.raftSinceMs ?? 0),
+      (a, b) => (a.clusterSize ?? 0) - (b.clusterSize ?? 0) || (a.roleSinceMs ?? 0) - (b.roleSinceMs ?? 0),
     );
     return lastResortRestarts(cause, cluster, smallestFirst.slice(0, 1));
   }

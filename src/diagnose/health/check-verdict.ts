@@ -121,8 +121,11 @@ const evaluatePassing = (
   result: ProbeResult,
   schedule: CheckSchedule,
 ): CheckEvaluation => {
-  const { reason, disconnectedServices, raft, clusterSize } = interpretResponse(facts.target.spec, result);
-  const fromResponse = { disconnectedServices, raft, clusterSize, readAtMs: result.atMs };
+  const { reason, disconnectedServices, memberRole, clusterSize } = interpretResponse(
+    facts.target.spec,
+    result,
+  );
+  const fromResponse = { disconnectedServices, memberRole, clusterSize, readAtMs: result.atMs };
   if (reason?.kind === 'response') {
     return { ...fromResponse, status: 'degraded', verdict: 'degraded', reason, mayBeSymptom: true };
   }
@@ -246,9 +249,9 @@ export const isRefusal = (reason: Reason | undefined): boolean =>
   (reason?.kind === 'failing' && reason.after === 'refusal');
 
 /** True if the instance reports that it rejects clients or writes. A candidate in an election does not count. */
-export const reportsRefusal = ({ verdict, checks, raft }: Omit<ServingFacts, 'unreachable'>): boolean =>
+export const reportsRefusal = ({ verdict, checks, memberRole }: Omit<ServingFacts, 'unreachable'>): boolean =>
   verdict === 'degraded' &&
-  raft !== 'candidate' &&
+  memberRole !== 'candidate' &&
   checks.some(({ reason }) => statusFaultOf(reason)?.rejectsClients);
 
 /** The instance runs but rejects its callers: it reports so, or every check is answered with a refusal. */
@@ -260,7 +263,7 @@ export const isRefusing = (instance: Omit<ServingFacts, 'unreachable'>): boolean
 
 export type ServingFacts = Pick<
   InstanceState,
-  'verdict' | 'checks' | 'raft' | 'fixedRole' | 'lacksPrimary'
+  'verdict' | 'checks' | 'memberRole' | 'fixedRole' | 'lacksPrimary'
 > & {
   readonly unreachable: boolean;
 };
@@ -285,16 +288,18 @@ export const isPrimaryLost = (members: readonly ServingFacts[]): boolean => {
   if (lost.length === 0 || serving.length === 0 || serving.some(({ fixedRole }) => fixedRole !== 'standby'))
     return false;
   return (
-    lost.some(({ fixedRole }) => fixedRole === 'primary') || serving.every(({ raft }) => raft === 'candidate')
+    lost.some(({ fixedRole }) => fixedRole === 'primary') ||
+    serving.every(({ memberRole }) => memberRole === 'candidate')
   );
 };
 
 /** True if no member serves clients. Followers cannot stand in for a leader that refuses requests or is lost. */
 export const isNoneServing = (members: readonly ServingFacts[]): boolean => {
   if (isPrimaryLost(members)) return true;
-  const isLeaderRefusing = members.some((member) => member.raft === 'leader' && reportsRefusal(member));
+  const isLeaderRefusing = members.some((member) => member.memberRole === 'leader' && reportsRefusal(member));
   return members.every(
     (member) =>
-      isNotServing(member) || (isLeaderRefusing && member.raft !== undefined && member.raft !== 'leader'),
+      isNotServing(member) ||
+      (isLeaderRefusing && member.memberRole !== undefined && member.memberRole !== 'leader'),
   );
 };

@@ -107,7 +107,7 @@ const withoutReplacementGap = (input: InstanceInput, check: EvaluatedCheck): Eva
 /** An instance's state with the extra fields that later stages of the evaluation need. */
 export type EvaluatedInstance = Omit<InstanceState, 'sinceMs' | 'downSinceMs'> &
   Pick<InstanceVerdict, 'mayBeSymptom' | 'hasTimeToStart'> &
-  Pick<Membership, 'raftSeenMs' | 'mayBeSteppingDown'> & {
+  Pick<Membership, 'roleSeenMs' | 'mayBeSteppingDown'> & {
     readonly disconnectedServices: readonly ServiceName[];
     /** How long its unit has been active, ms; undefined when systemd did not report it. */
     readonly upMs?: number;
@@ -413,7 +413,7 @@ const evaluateSingleUnit = (input: InstanceInput): EvaluatedInstance => {
     upMs: unit && input.snapshot && elapsedOnNode(input.snapshot, unit.activeEnterMs, nowMs),
     ...membership,
     // A role in the process titles takes precedence over one that a check reports.
-    raft: titleRole && result.verdict !== 'down' ? titleRole : membership.raft,
+    memberRole: titleRole && result.verdict !== 'down' ? titleRole : membership.memberRole,
     fixedRole: titleRole ? FIXED_ROLES[titleRole] : input.previous?.fixedRole,
   };
 };

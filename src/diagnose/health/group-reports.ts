@@ -7,7 +7,7 @@ import type { NodeName } from '../../model/inventory.ts';
 import { nodeAtAddress } from '../../model/lookup.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 
-type Member = Pick<InstanceState, 'node' | 'checks' | 'raft' | 'verdict'>;
+type Member = Pick<InstanceState, 'node' | 'checks' | 'memberRole' | 'verdict'>;
 type Observed = Pick<ObservedCluster, 'inventory' | 'facts'>;
 
 const MAX_ADDRESS_LENGTH = 80;
@@ -64,7 +64,7 @@ export const upstreamOf = <T extends Member>(
   members: readonly T[],
   observed: Observed,
 ): Upstream<T> | undefined => {
-  if (replica.raft === undefined || replica.raft === 'leader') return undefined;
+  if (replica.memberRole === undefined || replica.memberRole === 'leader') return undefined;
   const [host] = reportedValues(replica, observed.facts, 'primary-host');
   if (host === undefined) return undefined;
   const [port] = reportedValues(replica, observed.facts, 'primary-port');
@@ -73,7 +73,7 @@ export const upstreamOf = <T extends Member>(
     (one) => one.node === node && (port === undefined || isCheckedOnPort(one, observed.facts, port)),
   );
   // No server receives data from itself, so a working link to its own node leads through a tunnel.
-  const isTunnel = member === replica && replica.raft === 'follower';
+  const isTunnel = member === replica && replica.memberRole === 'follower';
   if (member !== undefined && !isTunnel) return { name: member.node, member };
   return { name: sanitiseLine(port ? `${host}:${port}` : host, MAX_ADDRESS_LENGTH), member: undefined };
 };

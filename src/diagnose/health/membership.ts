@@ -4,43 +4,43 @@
  */
 
 import { interpretResponse } from '../../facts/health-response.ts';
-import type { CheckFacts, InstanceState, RaftRole } from '../../model/cluster.ts';
+import type { CheckFacts, InstanceState, MemberRole } from '../../model/cluster.ts';
 import type { Service } from '../../model/topology.ts';
 import { isVotelessRole } from '../../model/votes.ts';
 import type { EvaluatedCheck } from './check-verdict.ts';
 import type { InstanceInput, InstanceVerdict } from './evaluation-input.ts';
 
-export type Membership = Pick<InstanceState, 'raft' | 'clusterSize' | 'raftSinceMs' | 'nonVoting'> & {
-  /** The time of the latest poll that reported the Raft role, ms. */
-  readonly raftSeenMs?: number;
+export type Membership = Pick<InstanceState, 'memberRole' | 'clusterSize' | 'roleSinceMs' | 'nonVoting'> & {
+  /** The time of the latest poll that reported the member role, ms. */
+  readonly roleSeenMs?: number;
   /** The member reports that it leads, but also that it is unhealthy, so it may be giving way to another leader. */
   readonly mayBeSteppingDown?: true;
 };
 
-/** The Raft role in the newest answer, good or bad, of a member that is silent now. */
-export const lastRole = (facts: readonly CheckFacts[]): RaftRole | undefined =>
+/** The member role in the newest answer, good or bad, of a member that is silent now. */
+export const lastRole = (facts: readonly CheckFacts[]): MemberRole | undefined =>
   facts
     .flatMap(({ target, last, lastOk, lastFailure }) =>
       [last, lastOk, lastFailure].flatMap((result) =>
         result?.response === undefined
           ? []
-          : [{ atMs: result.atMs, raft: interpretResponse(target.spec, result).raft }],
+          : [{ atMs: result.atMs, memberRole: interpretResponse(target.spec, result).memberRole }],
       ),
     )
-    .filter(({ raft }) => raft !== undefined)
-    .toSorted((a, b) => b.atMs - a.atMs)[0]?.raft;
+    .filter(({ memberRole }) => memberRole !== undefined)
+    .toSorted((a, b) => b.atMs - a.atMs)[0]?.memberRole;
 
 /**
- * When the current Raft role and cluster size were first seen, ms. The result is never later than the latest poll;
+ * When the current member role and cluster size were first seen, ms. The result is never later than the latest poll;
  * otherwise the group would count as unsettled for a long time after the clock was set back.
  */
-const raftSince = (
-  { raft, clusterSize, raftSeenMs }: Pick<Membership, 'raft' | 'clusterSize' | 'raftSeenMs'>,
+const roleSince = (
+  { memberRole, clusterSize, roleSeenMs }: Pick<Membership, 'memberRole' | 'clusterSize' | 'roleSeenMs'>,
   previous: InstanceState | undefined,
 ): number | undefined => {
-  const isSame = previous?.raft === raft && previous?.clusterSize === clusterSize;
-  if (!isSame || previous?.raftSinceMs === undefined) return raftSeenMs;
-  return Math.min(previous.raftSinceMs, raftSeenMs ?? Infinity);
+  const isSame = previous?.memberRole === memberRole && previous?.clusterSize === clusterSize;
+  if (!isSame || previous?.roleSinceMs === undefined) return roleSeenMs;
+  return Math.min(previous.roleSinceMs, roleSeenMs ?? Infinity);
 };
 
 export const isConnectionRefused = ({ status, state: { reason } }: EvaluatedCheck): boolean =>
@@ -50,13 +50,13 @@ export const isConnectionRefused = ({ status, state: { reason } }: EvaluatedChec
  * The member reports the leader's role in an unhealthy answer. That happens where an external tool chooses the leader,
  * such as Patroni during a handover or a pause. If another port of the member refuses connections, its role is ignored.
  */
-const isUnhealthyLeader = ({ quorum }: Service, { status, state, raft }: EvaluatedCheck): boolean =>
+const isUnhealthyLeader = ({ quorum }: Service, { status, state, memberRole }: EvaluatedCheck): boolean =>
   quorum?.votes !== undefined &&
   status === 'degraded' &&
   state.reason?.kind === 'response' &&
-  raft === 'leader';
+  memberRole === 'leader';
 
-/** The instance's Raft role and group size, from those of its checks that report them. */
+/** The instance's role and group size, from those of its checks that report them. */
 export const membershipOf = (
   { service, nodeContext, previous }: InstanceInput,
   verdict: InstanceVerdict['verdict'],
@@ -66,16 +66,17 @@ export const membershipOf = (
   // A member that keeps crashing has no vote to count on, even while it answers.
   const checksWithRole = (nodeContext.reachable && verdict !== 'down' ? results : []).filter(
     (check) =>
-      check.raft !== undefined && !(isUnhealthyLeader(service, check) && results.some(isConnectionRefused)),
+      check.memberRole !== undefined &&
+      !(isUnhealthyLeader(service, check) && results.some(isConnectionRefused)),
   );
-  const { raft, readAtMs: raftSeenMs } = checksWithRole.at(-1) ?? {};
+  const { memberRole, readAtMs: roleSeenMs } = checksWithRole.at(-1) ?? {};
   const clusterSize = results.findLast((check) => check.clusterSize !== undefined)?.clusterSize;
-  const role = service.quorum && (raft ?? lastRole(facts));
+  const role = service.quorum && (memberRole ?? lastRole(facts));
   return {
-    raft,
+    memberRole,
     clusterSize,
-    raftSeenMs,
-    raftSinceMs: raft && raftSince({ raft, clusterSize, raftSeenMs }, previous),
+    roleSeenMs,
+    roleSinceMs: memberRole && roleSince({ memberRole, clusterSize, roleSeenMs }, previous),
     mayBeSteppingDown: checksWithRole.some((check) => isUnhealthyLeader(service, check)) || undefined,
     nonVoting: (role !== undefined && isVotelessRole(role)) || undefined,
   };

@@ -34,7 +34,7 @@ const chainEnds = (
   const endOf = (replica: EvaluatedInstance, visited: Set<EvaluatedInstance>): ChainEnd => {
     if (visited.has(replica)) return 'loop';
     const upstream = upstreams.get(replica);
-    const isCutOff = replica.raft === 'candidate';
+    const isCutOff = replica.memberRole === 'candidate';
     if (upstream === undefined) {
       const wasPrimaryWatched =
         group.includes(replica.node) && group.every((node) => members.some((one) => one.node === node));
@@ -55,7 +55,7 @@ export const missingPrimaryOf = (
   group: readonly NodeName[],
   previous: MissingPrimary | undefined,
 ): MissingPrimary | undefined => {
-  if (members.some(({ raft }) => raft === 'leader')) return undefined;
+  if (members.some(({ memberRole }) => memberRole === 'leader')) return undefined;
   const ends = chainEnds(input, members, group);
   if (ends.length === 0 || ends.includes('open')) return undefined;
   const { nowMs, options } = input;
@@ -63,7 +63,7 @@ export const missingPrimaryOf = (
   // The clock may have been set back.
   const sinceMs = Math.min(previous?.sinceMs ?? nowMs, nowMs);
   // The time counts up to the oldest poll, because that member may have been promoted since.
-  const seenMs = Math.min(...members.map(({ raftSeenMs }) => raftSeenMs ?? nowMs));
+  const seenMs = Math.min(...members.map(({ roleSeenMs }) => roleSeenMs ?? nowMs));
   const hasLasted = seenMs - sinceMs >= (isLoop ? SWITCH_OVER_MS : FAILOVER_MS);
   // A command that polls only once cannot wait, and reports what it sees.
   return { sinceMs, isLoop, isOutage: previous?.isOutage === true || hasLasted || !hasBootGrace(options) };
@@ -78,7 +78,7 @@ export const withMissingPrimary = (
   if (primaries?.missing?.isOutage !== true) return members;
   const { isLoop } = primaries.missing;
   return members.map((member): EvaluatedInstance => {
-    if (member.raft === undefined) return member;
+    if (member.memberRole === undefined) return member;
     const upstream = isLoop && member.verdict === 'ok' ? upstreamOf(member, members, input) : undefined;
     if (upstream === undefined) return { ...member, lacksPrimary: true };
     const label = 'no primary';

@@ -2,7 +2,7 @@
  * Finds several primaries in one replication group that has no quorum, as after a manual failover. Independent
  * databases and shards have several primaries too, so there must be evidence that the members belong together: one was
  * seen as a replica of the other, or they report the same replication id. `group` lists the nodes that are known to
- * hold the same data, and rivals are several primaries among such nodes. A member's `raft` role is `leader` for a
+ * hold the same data, and rivals are several primaries among such nodes. A member's `memberRole` is `leader` for a
  * primary, and `follower` for a replica. Pure.
  */
 
@@ -50,11 +50,11 @@ const rivalsAmong = (
 /** The only primary and its connected replicas; empty if the replicas may follow another member. */
 const replicatingMembers = (members: readonly EvaluatedInstance[]): readonly EvaluatedInstance[] => {
   const areRolesKnown = members.every(
-    ({ raft, unit }) => raft !== undefined || (unit && isDownForGood(unit)),
+    ({ memberRole, unit }) => memberRole !== undefined || (unit && isDownForGood(unit)),
   );
-  const hasOnePrimary = members.filter(({ raft }) => raft === 'leader').length === 1;
+  const hasOnePrimary = members.filter(({ memberRole }) => memberRole === 'leader').length === 1;
   return areRolesKnown && hasOnePrimary
-    ? members.filter(({ raft }) => raft === 'leader' || raft === 'follower')
+    ? members.filter(({ memberRole }) => memberRole === 'leader' || memberRole === 'follower')
     : [];
 };
 
@@ -71,10 +71,11 @@ const primaryRunsOf = (
   members: readonly EvaluatedInstance[],
   previousPrimaries: Primaries | undefined,
 ): Primaries['primaryRuns'] =>
-  members.flatMap(({ node, raft, unit }) => {
-    if (raft === 'leader') return { node, invocation: unit?.invocation };
+  members.flatMap(({ node, memberRole, unit }) => {
+    if (memberRole === 'leader') return { node, invocation: unit?.invocation };
     const run = previousPrimaries?.primaryRuns.find((one) => one.node === node);
-    const hasStartedAsReplica = raft === 'follower' && isUp(unit) && unit?.invocation !== run?.invocation;
+    const hasStartedAsReplica =
+      memberRole === 'follower' && isUp(unit) && unit?.invocation !== run?.invocation;
     return run === undefined || hasStartedAsReplica ? [] : run;
   });
 
@@ -89,7 +90,7 @@ export const evaluatePrimaries = (
   const previousPrimaries = previous?.services.get(service.name)?.primaries;
   const group =
     (previousPrimaries ?? options.history?.find(({ name }) => name === service.name))?.group ?? [];
-  const primaries = members.filter(({ raft }) => raft === 'leader');
+  const primaries = members.filter(({ memberRole }) => memberRole === 'leader');
   // An unchanged list stays the same object, so `===` below tests whether the primaries are the same.
   const nodes = reuseIfEqual(previousPrimaries?.nodes, nodesOf(primaries));
   // The clock may have been set back.

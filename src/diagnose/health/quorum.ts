@@ -10,7 +10,7 @@
  * 3. `lost` becomes `unknown` if the leader is outside the inventory, because the group's size is then not known.
  *
  * `isVoter` means that a member has a vote, and `isVoting` that it takes part now, if only as a candidate. Only a
- * member that `leadsOrFollows` is a confirmed vote. `raftSinceMs` and `raftSeenMs` are the first and the latest poll
+ * member that `leadsOrFollows` is a confirmed vote. `roleSinceMs` and `roleSeenMs` are the first and the latest poll
  * that showed its present role.
  */
 
@@ -29,10 +29,10 @@ export type Member = Pick<
   | 'verdict'
   | 'reason'
   | 'unreachable'
-  | 'raft'
+  | 'memberRole'
   | 'nonVoting'
-  | 'raftSeenMs'
-  | 'raftSinceMs'
+  | 'roleSeenMs'
+  | 'roleSinceMs'
   | 'clusterSize'
   | 'upMs'
   | 'unit'
@@ -59,14 +59,14 @@ const isComingUp = (member: Member, service: Service, watchedMs: number): boolea
   (isBooting(member) ||
     member.verdict === 'starting' ||
     member.verdict === 'late' ||
-    (member.raft === 'candidate' && (member.upMs ?? watchedMs) <= service.startMs));
+    (member.memberRole === 'candidate' && (member.upMs ?? watchedMs) <= service.startMs));
 
 /**
  * Whether each member was polled after the other took its current role and size. Without this test, a leader change or
  * a departure between two polls would look like a contradiction.
  */
 const isConfirmedPair = (a: Member, b: Member): boolean =>
-  (a.raftSeenMs ?? 0) > (b.raftSinceMs ?? Infinity) && (b.raftSeenMs ?? 0) > (a.raftSinceMs ?? Infinity);
+  (a.roleSeenMs ?? 0) > (b.roleSinceMs ?? Infinity) && (b.roleSeenMs ?? 0) > (a.roleSinceMs ?? Infinity);
 
 const isSizeDispute = (a: Member, b: Member): boolean =>
   a.clusterSize !== undefined &&
@@ -76,8 +76,8 @@ const isSizeDispute = (a: Member, b: Member): boolean =>
 
 /** How long no role has changed, up to the oldest of the members' latest polls; negative while that is not known. */
 const settledForMs = (votingMembers: readonly Member[]): number =>
-  Math.min(...votingMembers.map((member) => member.raftSeenMs ?? 0)) -
-  Math.max(...votingMembers.map((member) => member.raftSinceMs ?? Infinity));
+  Math.min(...votingMembers.map((member) => member.roleSeenMs ?? 0)) -
+  Math.max(...votingMembers.map((member) => member.roleSinceMs ?? Infinity));
 
 /** Whether every voter was polled again after the last change of a role. */
 const isSettled = (votingMembers: readonly Member[]): boolean => settledForMs(votingMembers) > 0;
@@ -148,14 +148,14 @@ const hasLeaderOutsideInventory = ({ service, members, previous }: Group): boole
   )
     return false;
   if (previous?.faults.some(({ kind }) => kind === 'leader-elsewhere')) return true;
-  return members.every(({ raft }) => raft === 'follower') && settledForMs(members) >= ELECTION_MS;
+  return members.every(({ memberRole }) => memberRole === 'follower') && settledForMs(members) >= ELECTION_MS;
 };
 
 /** Of the members that say they lead, the one that took that role last. */
 export const newestLeader = (members: readonly Member[]): Member | undefined =>
   members
-    .filter(({ raft }) => raft === 'leader')
-    .toSorted((a, b) => (b.raftSinceMs ?? 0) - (a.raftSinceMs ?? 0))[0];
+    .filter(({ memberRole }) => memberRole === 'leader')
+    .toSorted((a, b) => (b.roleSinceMs ?? 0) - (a.roleSinceMs ?? 0))[0];
 
 /** True if an external tool chooses the leader, as for a database with one writer, which fails without a leader. */
 const isSingleWriter = (service: Service): boolean =>
@@ -165,12 +165,12 @@ const isSingleWriter = (service: Service): boolean =>
 const HANDOVER_MS = 10_000;
 
 const latestPollMs = (votingMembers: readonly Member[]): number =>
-  Math.max(0, ...votingMembers.map(({ raftSeenMs }) => raftSeenMs ?? 0));
+  Math.max(0, ...votingMembers.map(({ roleSeenMs }) => roleSeenMs ?? 0));
 
 /** When a single-writer group was first seen without a leader; undefined if it has one. */
 const leaderlessSince = ({ service, votingMembers, outside, previous }: Group): number | undefined => {
   if (!isSingleWriter(service) || outside > 0 || votingMembers.length === 0) return undefined;
-  if (votingMembers.some(({ raft }) => raft === 'leader')) return undefined;
+  if (votingMembers.some(({ memberRole }) => memberRole === 'leader')) return undefined;
   // The clock may have been set back.
   return Math.min(previous?.unledSinceMs ?? Infinity, latestPollMs(votingMembers));
 };
@@ -211,7 +211,7 @@ const isLeaderless = (
     service.quorum?.votes === undefined &&
     votingMembers.length === members.length &&
     votingMembers.some(({ clusterSize }) => clusterSize !== undefined) &&
-    votingMembers.every(({ raft }) => raft !== 'leader') &&
+    votingMembers.every(({ memberRole }) => memberRole !== 'leader') &&
     isSettled(votingMembers)
   );
 };
@@ -224,7 +224,7 @@ const faultsOf = (
 ): QuorumFault[] => {
   const faults: QuorumFault[] = [];
   const leaders = votingMembers.filter(
-    ({ raft, mayBeSteppingDown }) => raft === 'leader' && !mayBeSteppingDown,
+    ({ memberRole, mayBeSteppingDown }) => memberRole === 'leader' && !mayBeSteppingDown,
   );
   const concurrentLeaders = leaders.filter((member) =>
     leaders.some((other) => other !== member && isConfirmedPair(member, other)),
@@ -340,13 +340,13 @@ export const isWorking = ({
 /**
  * The members with the roles by which they are counted: if no check reports roles, each working member is a follower.
  */
-export const withRoles = <T extends Pick<Member, 'verdict' | 'reason' | 'raft' | 'checks'>>(
+export const withRoles = <T extends Pick<Member, 'verdict' | 'reason' | 'memberRole' | 'checks'>>(
   service: Service,
   members: readonly T[],
 ): readonly T[] =>
   reportsRoles(service)
     ? members
-    : members.map((member) => (isWorking(member) ? { ...member, raft: 'follower' } : member));
+    : members.map((member) => (isWorking(member) ? { ...member, memberRole: 'follower' } : member));
 
 /**
  * Counts the votes of a service. The quorum is held when enough members lead or follow. `watchedMs` is how long this

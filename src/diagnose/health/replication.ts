@@ -122,7 +122,7 @@ const replicaStateOf = (
   previous: ClusterHealth | undefined,
 ): ReplicaState => {
   const previousState = previous?.instances.get(member.id)?.replica;
-  const progress = member.raft === 'follower' ? progressOf(member, facts) : undefined;
+  const progress = member.memberRole === 'follower' ? progressOf(member, facts) : undefined;
   const isComparable = progress !== undefined && leaderProgress !== undefined;
   const isRepeated = previous !== undefined && progressOf(member, previous.facts)?.atMs === progress?.atMs;
   const lag = isComparable
@@ -144,7 +144,7 @@ const withReplicaState = (
   leader: EvaluatedInstance | undefined,
 ): EvaluatedInstance => {
   if (replica.status !== 'behind' || leader === undefined) return { ...member, replica };
-  const { raft: _, ...withoutRole } = member;
+  const { memberRole: _, ...withoutRole } = member;
   if (member.verdict !== 'ok') return { ...withoutRole, replica };
   const reason = note(`replica lacks writes of ${leader.node}`, { label: 'behind' });
   return { ...withoutRole, replica, verdict: 'degraded', label: 'behind', reason };
@@ -162,9 +162,9 @@ export const withReplicaStates = (
   previous: ClusterHealth | undefined,
 ): readonly EvaluatedInstance[] => {
   if (!hasFieldWithRole(service, 'position')) return members;
-  const [leader, secondLeader] = members.filter(({ raft }) => raft === 'leader');
+  const [leader, secondLeader] = members.filter(({ memberRole }) => memberRole === 'leader');
   const leaderProgress = leader && secondLeader === undefined ? progressOf(leader, facts) : undefined;
-  const followers = members.filter(({ raft }) => raft === 'follower');
+  const followers = members.filter(({ memberRole }) => memberRole === 'follower');
   const areAllConnected = (leaderProgress?.replicas ?? Infinity) >= followers.length;
   const divergedNode = leader && previous?.instances.get(leader.id)?.replica?.missed;
   const group = { leader, leaderProgress, areAllConnected, divergedNode };

@@ -53,7 +53,7 @@ type Member = Pick<
   | 'verdict'
   | 'reason'
   | 'checks'
-  | 'raft'
+  | 'memberRole'
   | 'fixedRole'
   | 'lacksPrimary'
   | 'unreachable'

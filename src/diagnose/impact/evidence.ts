@@ -78,8 +78,8 @@ const isTakenOver = (
     return false;
   if ((quorum !== undefined && quorum.status !== 'held') || members.some(isCausedByPeer)) return false;
   const usesMajorityVote = quorum !== undefined && quorumRule?.votes === undefined;
-  const hasRoles = members.some(({ raft }) => raft !== undefined);
-  const leaders = members.filter(({ raft }) => raft === 'leader');
+  const hasRoles = members.some(({ memberRole }) => memberRole !== undefined);
+  const leaders = members.filter(({ memberRole }) => memberRole === 'leader');
   // A majority elects another leader in a moment. Any other change of the leader is an outage.
   const willElect = isForecast && usesMajorityVote && leaders.length === 0;
   if (hasRoles && !willElect && !leaders.some(isHealthy)) return false;

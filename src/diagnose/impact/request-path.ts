@@ -44,7 +44,7 @@ export type RequestPath = {
 type Context = ServiceVerdicts & { readonly impacts: Impacts };
 
 /**
- * Describes the service's leader if it is slow; else undefined. Calls to a Raft service end at its leader, so a slow
+ * Describes the service's leader if it is slow; else undefined. Calls to a service with a quorum end at its leader, so a slow
  * leader slows down every caller.
  */
 const slowLeaderText = (state: Context, name: ServiceName): string | undefined => {

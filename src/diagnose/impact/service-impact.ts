@@ -151,7 +151,7 @@ const WORKS: ImpactStatus = { kind: 'works', text: '' };
 const isQuorumTight = (members: readonly Member[], quorum: QuorumState): boolean => {
   const starting = members.filter(
     (member) =>
-      member.raft === undefined &&
+      member.memberRole === undefined &&
       !member.unreachable &&
       (member.verdict === 'starting' || member.verdict === 'unknown'),
   ).length;

@@ -22,7 +22,7 @@ export const cutsOffPrimary = (cause: Finding, cluster: ClusterHealth): boolean 
     return signs.some((flow) => flow.unit === unit?.unit);
   };
   const primaries = instancesAmong(cluster, cause.subjects).filter(
-    ({ raft, fixedRole }) => raft === 'leader' || fixedRole === 'primary',
+    ({ memberRole, fixedRole }) => memberRole === 'leader' || fixedRole === 'primary',
   );
   return primaries.some(isCutOff) && !doRequestsWork(cluster) && trafficText(cluster) === undefined;
 };

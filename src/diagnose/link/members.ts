@@ -13,7 +13,7 @@ import { localFaultOfReason } from '../reasons/text.ts';
 
 /** The member is known to have no vote at present, and is not merely without data. */
 const givesNoVote = (instance: InstanceState, cluster: ClusterHealth): boolean =>
-  instance.raft === undefined &&
+  instance.memberRole === undefined &&
   !isWorking(instance) &&
   (instance.verdict !== 'unknown' || isNodeUnreachable(cluster, instance.node));
 
@@ -24,10 +24,10 @@ const suggestsNoLeader = (reason: InstanceState['reason']): boolean =>
  * The member runs, but reports that it is unhealthy or has no leader, as any member does that reaches too few peers. A
  * request that needs a leader may hang meanwhile. A member that contradicts its group has a different fault.
  */
-const isWithoutPeers = ({ verdict, raft, checks, split }: InstanceState): boolean =>
+const isWithoutPeers = ({ verdict, memberRole, checks, split }: InstanceState): boolean =>
   verdict === 'degraded' &&
   split === undefined &&
-  (raft === 'candidate' ||
+  (memberRole === 'candidate' ||
     checks.every((check) => check.verdict !== 'failing' || suggestsNoLeader(check.reason)));
 
 /** True if the member cannot be blamed yet, because the other members of its group have not been polled. */
@@ -69,7 +69,7 @@ export const hasTooFewPeers = (
 ): boolean => {
   if (instance.verdict !== 'degraded') return false;
   const isIsolated = quorum.status === 'lost' && isWithoutPeers(instance);
-  if (!isIsolated && instance.raft !== 'candidate' && instance.raft !== 'learner') return false;
+  if (!isIsolated && instance.memberRole !== 'candidate' && instance.memberRole !== 'learner') return false;
   return membersOf(cluster, quorum.service).filter(leadsOrFollows).length < quorum.needed;
 };
 

@@ -132,7 +132,7 @@ const unavailableDependency: LeadFinder<InstanceState> = ({ blockedBy, missingSt
 /** Another member of the service, if the instance only reports that a peer fails. */
 const failingPeer: LeadFinder<InstanceState> = (instance, context) => {
   const blamesPeer = (one: InstanceState) =>
-    isCausedByPeer(one) || (one.lacksPrimary && one.raft === 'candidate');
+    isCausedByPeer(one) || (one.lacksPrimary && one.memberRole === 'candidate');
   const peers = blamesPeer(instance) ? membersOf(context.cluster, instance.service) : [];
   return leadsTo(
     typicalMember(
@@ -167,7 +167,7 @@ const diskOfDependency: LeadFinder<InstanceState> = (
   const [dependency] = allHardDependencies(cluster.topology, service).flatMap((name) => {
     const affectedMembers = (suspectsByService.get(name) ?? []).filter(runsOnFaultyDisk);
     const isEverywhere = affectedMembers.length === membersOf(cluster, name).length;
-    return affectedMembers.filter((one) => one.node === node || one.raft === 'leader' || isEverywhere);
+    return affectedMembers.filter((one) => one.node === node || one.memberRole === 'leader' || isEverywhere);
   });
   return leadsTo(dependency);
 };

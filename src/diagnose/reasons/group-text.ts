@@ -1,5 +1,5 @@
 /**
- * Formats contradictions within a Raft or similar group, for rows and headlines: several members claim to be the
+ * Formats contradictions within a replicated group, for rows and headlines: several members claim to be the
  * leader, or the members report different sizes of the group.
  */
 

@@ -82,7 +82,8 @@ export const joinSafety = (cluster: Cluster, member: InstanceState): Safety | un
   const members = membersOf(cluster, service.name);
   // Members that report roles have a primary, whose data a start may endanger.
   const mayJoin =
-    members.some(({ verdict }) => verdict === 'ok') && members.every(({ raft }) => raft === undefined);
+    members.some(({ verdict }) => verdict === 'ok') &&
+    members.every(({ memberRole }) => memberRole === undefined);
   return mayJoin && isProvedGroup(cluster, service) ? safe('it joins the members that run') : undefined;
 };
 

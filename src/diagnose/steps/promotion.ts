@@ -1,6 +1,6 @@
 /**
  * Finds the data that a start may destroy in a group with asynchronous replicas. A member that starts while there is no
- * primary may become the primary, and the others then follow its copy, however old that is. An instance's `raft` field
+ * primary may become the primary, and the others then follow its copy, however old that is. An instance's `memberRole` field
  * holds its role in any kind of group: `leader` is a primary, `follower` a replica, and `candidate` a replica without a
  * primary. It is undefined while the member reports no role. `fixedRole` is set where no standby takes over by itself.
  * `safe` and `unproved` build the two kinds of result, each with its reason. Pure.
@@ -39,14 +39,17 @@ const lastResponseMs = ({ facts }: Cluster, { checks }: InstanceState): number =
   Math.max(0, ...checks.map(({ id }) => facts.checks.get(id)?.lastResponse?.atMs ?? 0));
 
 /** The role in which a member that is silent now was last seen; undefined if it was never seen in one. */
-const lastRoleOf = ({ facts }: Cluster, { checks, fixedRole }: InstanceState): InstanceState['raft'] => {
+const lastRoleOf = (
+  { facts }: Cluster,
+  { checks, fixedRole }: InstanceState,
+): InstanceState['memberRole'] => {
   if (fixedRole !== undefined) return fixedRole === 'primary' ? 'leader' : 'follower';
   return lastRole(checks.flatMap(({ id }) => facts.checks.get(id) ?? []));
 };
 
 /** The member may have run unobserved after the last answer of `leader`, and may have accepted writes as primary. */
 const mayHaveLedSince = (cluster: Cluster, leader: InstanceState, member: InstanceState): boolean => {
-  if (member.raft !== undefined) return false;
+  if (member.memberRole !== undefined) return false;
   if (mayBeRunning(member) || member.verdict === 'unknown') return true;
   // A unit without this time has not run since its node booted, but may have run until then.
   const stoppedMs =
@@ -105,7 +108,7 @@ const overwriteRisk = ({ service, node }: InstanceState, replicas: readonly Inst
 const isIndependentOf = ({ cluster, member }: JoinContext, leaders: readonly InstanceState[]): boolean =>
   !cluster.services.get(member.service)?.primaries?.group.includes(member.node) &&
   lastRoleOf(cluster, member) === 'leader' &&
-  leaders.every(({ raftSinceMs = Infinity }) => raftSinceMs < lastResponseMs(cluster, member));
+  leaders.every(({ roleSinceMs = Infinity }) => roleSinceMs < lastResponseMs(cluster, member));
 
 /** Decides whether the member can start while `leaders` run, without losing data or becoming a second primary. */
 const safetyWithPrimary = (context: JoinContext, leaders: readonly InstanceState[]): Safety => {
@@ -146,7 +149,7 @@ const safetyWithoutPrimary = ({
   const { service, node } = member;
   const { lastLeader, quorum } = cluster.services.get(service) ?? {};
   // The last primary cannot lead without the votes of others, but it takes part in their election.
-  const lastPrimaryResponds = others.some((one) => one.node === lastLeader && one.raft !== undefined);
+  const lastPrimaryResponds = others.some((one) => one.node === lastLeader && one.memberRole !== undefined);
   if (lastPrimaryResponds && (quorum?.needed ?? 1) > 1)
     return safe('the last primary takes part in the election');
   if (lastLeader !== undefined && lastLeader !== node)
@@ -226,7 +229,7 @@ const replicationSafety = (cluster: Cluster, member: InstanceState): Safety => {
     return unproved(
       `${service.name} on ${member.node} became a replica only at run time: unless that was saved, it starts as a second primary`,
     );
-  if (mayBeRunning(member) && (member.raft !== undefined || passesChecks(member)))
+  if (mayBeRunning(member) && (member.memberRole !== undefined || passesChecks(member)))
     return safe('it is part of its group already');
   const others = membersOf(cluster, service.name).filter(({ node }) => node !== member.node);
   const unseen = unseenMembersText(cluster, service.name);
@@ -242,10 +245,10 @@ const replicationSafety = (cluster: Cluster, member: InstanceState): Safety => {
   };
   if (!hasUnwatchedMembers && others.every(({ fixedRole }) => fixedRole === 'standby'))
     return safetyWithStandbys(context);
-  const replicasWithoutPrimary = others.filter(({ raft }) => raft === 'candidate');
+  const replicasWithoutPrimary = others.filter(({ memberRole }) => memberRole === 'candidate');
   if (!context.holdsElections && replicasWithoutPrimary.length > 0)
     return overwriteRisk(member, replicasWithoutPrimary);
-  const leaders = others.filter((one) => one.raft === 'leader' && mayBeRunning(one));
+  const leaders = others.filter((one) => one.memberRole === 'leader' && mayBeRunning(one));
   return leaders.length > 0 ? safetyWithPrimary(context, leaders) : safetyWithoutPrimary(context);
 };
 
@@ -257,7 +260,7 @@ const electionHazard = (cluster: Cluster, lockService: ServiceName): string | un
   if (['ok', 'degraded'].includes(cluster.services.get(lockService)?.verdict ?? '')) return undefined;
   for (const { service } of dependentsOf(cluster.topology, lockService)) {
     const lastLeader = cluster.services.get(service)?.lastLeader;
-    const candidates = membersOf(cluster, service).filter(({ raft }) => raft !== undefined);
+    const candidates = membersOf(cluster, service).filter(({ memberRole }) => memberRole !== undefined);
     if (
       lastLeader &&
       candidates.length > 0 &&
@@ -290,7 +293,9 @@ export const thawHazard = (cluster: Cluster, member: InstanceState): string | un
     lastRoleOf(cluster, member) === 'follower'
   )
     return undefined;
-  const primary = membersOf(cluster, service.name).find((one) => one !== member && one.raft === 'leader');
+  const primary = membersOf(cluster, service.name).find(
+    (one) => one !== member && one.memberRole === 'leader',
+  );
   return (
     primary &&
     `${service.name} on ${member.node} may resume as a second primary beside ${primary.node}: writes would be split between them`
@@ -308,7 +313,8 @@ export const withLeadersBack = (cluster: Cluster, startedInstances: readonly Ins
   if (returningLeaders.length === 0) return cluster;
   const instances = new Map(cluster.instances);
   // Without its stopped unit, the instance counts as running (see `mayBeRunning`).
-  for (const one of returningLeaders) instances.set(one.id, { ...one, raft: 'leader', unit: undefined });
+  for (const one of returningLeaders)
+    instances.set(one.id, { ...one, memberRole: 'leader', unit: undefined });
   return { ...cluster, instances };
 };
 
@@ -318,4 +324,4 @@ export const isAwaitedLeader = (
   { service, node }: Pick<InstanceState, 'service' | 'node'>,
 ): boolean =>
   cluster.services.get(service)?.lastLeader === node &&
-  membersOf(cluster, service).every(({ raft }) => raft !== 'leader');
+  membersOf(cluster, service).every(({ memberRole }) => memberRole !== 'leader');

@@ -133,7 +133,7 @@ const connectionFields = (facts: CheckFacts, service: ServiceName): readonly str
   );
 
 /**
- * The facts once the service `lost` no longer works. Its remaining members become Raft candidates, checks that report a
+ * The facts once the service `lost` no longer works. Its remaining members become candidates, checks that report a
  * connection to it say "disconnected", and the other `dependents` answer with an error. Returns the same object if
  * nothing changes.
  */
@@ -150,10 +150,10 @@ export const withServiceLost = (
   const reportingInstances = new Set(checksWithConnectionField.map(({ target }) => target.instance));
   for (const [id, check] of facts.checks) {
     const { instance, service } = check.target;
-    const { verdict, raft: role } = cluster.instances.get(instance) ?? {};
+    const { verdict, memberRole: role } = cluster.instances.get(instance) ?? {};
     // Only an instance that answers can give a worse answer.
     if (verdict !== 'ok' && verdict !== 'degraded') continue;
-    const field = fieldWithRole(check, 'raft');
+    const field = fieldWithRole(check, 'member-role');
     const fieldNames = connectionFields(check, lost);
     const changes: Record<string, JsonScalar | undefined> = {};
     // A member that reports no role has no vote and does not take part in an election.

@@ -162,7 +162,9 @@ const healthAfterStop = (cluster: Cluster, stopped: Stopped): ClusterHealth => {
 const unseenMembers = (cluster: ClusterHealth, quorum: QuorumState): readonly NodeName[] =>
   quorum.members.filter((node) => {
     const member = cluster.instances.get(instanceId(quorum.service, node));
-    return member?.verdict === 'unknown' && member.raft === undefined && !isNodeUnreachable(cluster, node);
+    return (
+      member?.verdict === 'unknown' && member.memberRole === undefined && !isNodeUnreachable(cluster, node)
+    );
   });
 
 const quorumChanges = (
@@ -193,7 +195,7 @@ const lossesOf = (before: Cluster, during: ClusterHealth, { instances }: Stopped
     const verdict = verdictIgnoringSplit(instance);
     const workedBefore = previousVerdict === 'ok' || previousVerdict === 'degraded';
     // A candidate is only degraded, but can do no work without a leader.
-    const stillWorks = verdict === 'ok' || (verdict === 'degraded' && instance.raft !== 'candidate');
+    const stillWorks = verdict === 'ok' || (verdict === 'degraded' && instance.memberRole !== 'candidate');
     return !instances.has(instance.id) && verdict !== previousVerdict && workedBefore && !stillWorks;
   });
 

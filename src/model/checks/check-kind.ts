@@ -79,8 +79,8 @@ export type SettingSchemas = Pick<ValueSchemas, 'text' | 'block'> & {
   readonly fields: z.ZodDefault<z.ZodType<readonly BodyField[], readonly BodyField[]>>;
 };
 
-/** The role and the group size that a member of a Raft group reports. */
-export type RaftMemberReport = { readonly raft: string; readonly size: number };
+/** The role and the group size that a member of a replicated group reports. */
+export type MemberReport = { readonly memberRole: string; readonly size: number };
 
 /** The functions that describe the checks of one kind, and their answers. */
 export type CheckDescriber<Check, Response> = {
@@ -88,7 +88,7 @@ export type CheckDescriber<Check, Response> = {
   readonly protocol?: 'tcp' | 'udp';
   /** The request, in a form that an operator could run. */
   readonly request: (check: Check, host: string, port: number) => string;
-  readonly healthyResponse: (check: Check, member: RaftMemberReport) => Response;
+  readonly healthyResponse: (check: Check, member: MemberReport) => Response;
   readonly responseText: (response: Response) => string;
   /** The status code of a wrong answer, if the protocol has one. */
   readonly errorCode?: (response: Response, check: Check) => string | undefined;

@@ -12,7 +12,7 @@ import type {
   CheckWith,
   JsonScalar,
   KindSchema,
-  RaftMemberReport,
+  MemberReport,
   SettingSchemas,
 } from './check-kind.ts';
 import type { BackendServer, CheckResponse } from './response-schema.ts';
@@ -37,20 +37,20 @@ const checkKind = <
   kind: CheckKind<Name, Shape, KindResponse>,
 ) => kind;
 
-const healthyValue = (field: BodyField, { raft, size }: RaftMemberReport): JsonScalar => {
+const healthyValue = (field: BodyField, { memberRole, size }: MemberReport): JsonScalar => {
   const { role, equals, oneOf, roles, example } = field;
-  if (role === 'raft')
-    return Object.entries(roles ?? {}).find(([, meaning]) => meaning === raft)?.[0] ?? raft;
+  if (role === 'member-role')
+    return Object.entries(roles ?? {}).find(([, meaning]) => meaning === memberRole)?.[0] ?? memberRole;
   return role === 'cluster-size' ? size : (equals ?? oneOf?.[0] ?? example ?? '');
 };
 
-const healthyFields = (fields: readonly BodyField[], member: RaftMemberReport): Values =>
+const healthyFields = (fields: readonly BodyField[], member: MemberReport): Values =>
   Object.fromEntries(
     fields.flatMap((field) => (field.role === 'fault' ? [] : [[field.name, healthyValue(field, member)]])),
   );
 
 /** The healthy answer of a service that reports values in a protocol other than HTTP. */
-const healthyTextResponse = ({ text, fields }: BodyRules, member: RaftMemberReport): TextResponse => {
+const healthyTextResponse = ({ text, fields }: BodyRules, member: MemberReport): TextResponse => {
   const json = healthyFields(fields, member);
   return { kind: 'text', body: text ?? JSON.stringify(json), json };
 };

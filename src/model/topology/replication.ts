@@ -8,7 +8,7 @@ import { PEER_PORT, type Service } from '../topology.ts';
 export const hasFieldWithRole = ({ checks }: Service, wantedRole: BodyField['role']): boolean =>
   checks.some((check) => fieldsOf(check).some(({ role }) => role === wantedRole));
 
-export const reportsRoles = (service: Service): boolean => hasFieldWithRole(service, 'raft');
+export const reportsRoles = (service: Service): boolean => hasFieldWithRole(service, 'member-role');
 
 /**
  * Returns the peer port of a service that is only guessed to be a group; undefined for other services, and for a group

@@ -50,13 +50,10 @@ export const withoutSecrets = (program: string, args: readonly string[]): string
       KILLERS.test(program) || (MANAGERS.test(program) && safeArgs.some((token) => NAMING_VERB.test(token)))
     );
   };
-  for (const [index, argument] of args.entries()) {
-    // The word after an option may be its value.
-    const isSubcommand = SUBCOMMAND.test(argument) && !args[index - 1]?.startsWith('-');
+  for (const argument of args) {
     const isPath = isPlainPath(argument) && SYSTEM_FOLDER.test(argument);
     if (
       isPath ||
-      isSubcommand ||
       allowlist.some((pattern) => pattern.test(argument)) ||
       (NAME.test(argument) && expectsName())
     )

@@ -46,12 +46,12 @@ const REPLICATION_ROLES = {
 /** Lists the running services of a node, those with a role first: "postgresql (primary) and nginx". */
 const runningServicesText = (cluster: Cluster, node: NodeName): string => {
   const names = instancesOn(cluster, node)
-    .toSorted((a, b) => Number(a.raft === undefined) - Number(b.raft === undefined))
-    .flatMap(({ service: name, unit, raft }) => {
+    .toSorted((a, b) => Number(a.memberRole === undefined) - Number(b.memberRole === undefined))
+    .flatMap(({ service: name, unit, memberRole }) => {
       const service = serviceByName(cluster.topology, name);
       if (service === undefined || isSystemOrJob(service) || !isUp(unit)) return [];
-      if (raft === undefined) return name;
-      return `${name} (${service.quorum && !replicatesAsynchronously(service) ? raft : REPLICATION_ROLES[raft]})`;
+      if (memberRole === undefined) return name;
+      return `${name} (${service.quorum && !replicatesAsynchronously(service) ? memberRole : REPLICATION_ROLES[memberRole]})`;
     });
   return `${node} runs ${sentenceList(names) || 'no watched service'}`;
 };

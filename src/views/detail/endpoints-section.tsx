@@ -24,7 +24,7 @@ const outcomeItems = (check: CheckSpec): readonly string[] => {
   if (check.kind === 'dns') return [check.rcode ?? `${check.address} (${check.type} record)`];
   // The other kinds either have rules for their body, or always give the same answer.
   const { responseText, healthyResponse } = checkKindOf(check);
-  return 'fields' in check ? [] : [responseText(healthyResponse(check, { raft: 'leader', size: 1 }))];
+  return 'fields' in check ? [] : [responseText(healthyResponse(check, { memberRole: 'leader', size: 1 }))];
 };
 
 const expectedItems = (check: CheckSpec): readonly string[] => [

@@ -164,7 +164,8 @@ const serviceCellText = (
   const selectionMark = state.ui.marks.has(instance.id) ? theme.symbols.mark : '';
   // A narrow cell has room for one symbol. The last column still names a marked service that fails.
   if (cellWidth <= CELL_WIDTH.mark) return selectionMark || mark;
-  const showsRole = cellWidth > CELL_WIDTH.titled && instance.verdict === 'ok' && instance.raft === 'leader';
+  const showsRole =
+    cellWidth > CELL_WIDTH.titled && instance.verdict === 'ok' && instance.memberRole === 'leader';
   const role = showsRole ? roleText(state.topology, instance) : '';
   const status = isNodeDead(cluster, instance.node) ? '' : label || role;
   return clip(`${mark}${selectionMark} ${status}`.trimEnd(), cellWidth - 1);

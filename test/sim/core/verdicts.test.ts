@@ -445,7 +445,7 @@ describe('the aggregation of verdicts', () => {
         if (state.nodes.get(instance.node)?.reachable !== false) continue;
         unreachable += 1;
         expect(instance).toMatchObject({ verdict: 'unknown', reason: { kind: 'node-unreachable' } });
-        expect(instance.raft).toBeUndefined();
+        expect(instance.memberRole).toBeUndefined();
       }
     });
     expect(unreachable).toBeGreaterThan(minMatchingCases(10));

@@ -42,8 +42,8 @@ const passingProbe = (
 ): ProbeResult => {
   const { spec, node } = target;
   const role = learners.includes(node) ? 'learner' : leaders.includes(node) ? 'leader' : 'follower';
-  const raft = leaders.length === 0 ? 'candidate' : role;
-  const response = checkKindOf(spec).healthyResponse(spec, { raft, size: clusterSize });
+  const memberRole = leaders.length === 0 ? 'candidate' : role;
+  const response = checkKindOf(spec).healthyResponse(spec, { memberRole, size: clusterSize });
   return { atMs, phases: { totalMs: 4 }, ok: true, response };
 };
 

@@ -404,7 +404,7 @@ describe('the capabilities, for random instance verdicts', () => {
   const NODES = ['node01', 'node02', 'node03', 'node04', 'node05'];
 
   const quorumOf = (service: string, members: readonly InstanceState[]): QuorumState => {
-    const votes = members.filter((member) => member.raft !== undefined).length;
+    const votes = members.filter((member) => member.memberRole !== undefined).length;
     const unknownCount = members.filter((member) => member.verdict === 'unknown').length;
     const needed = Math.floor(members.length / 2) + 1;
     return {
@@ -439,7 +439,7 @@ describe('the capabilities, for random instance verdicts', () => {
           checks: [],
           insecure: false,
           ...(service.quorum !== undefined && (verdict === 'ok' || verdict === 'degraded')
-            ? { raft: 'follower' as const }
+            ? { memberRole: 'follower' as const }
             : {}),
         };
       });

@@ -72,7 +72,7 @@ it.each([
 );
 
 it('blames all three quorum members if one refuses connections and the other two report themselves unhealthy', () => {
-  const checks = [{ id: 'role', kind: 'http', port: 80, fields: [{ name: 'role', role: 'raft' }] }];
+  const checks = [{ id: 'role', kind: 'http', port: 80, fields: [{ name: 'role', role: 'member-role' }] }];
   const world = afterPolls(worldWith(3, { name: 'db', quorum: {}, checks }), 10, ({ node }, atMs) =>
     node === 'node03' ? failingProbe(atMs, 'refused') : unhealthyResponse(atMs, {}),
   );

@@ -19,8 +19,8 @@ services:
         port: 2379
         path: /metrics
         fields:
-          - { name: etcd_server_has_leader, role: raft, roles: { 0: candidate } }
-          - { name: etcd_server_is_leader, role: raft, roles: { 0: follower, 1: leader } }
+          - { name: etcd_server_has_leader, role: member-role, roles: { 0: candidate } }
+          - { name: etcd_server_is_leader, role: member-role, roles: { 0: follower, 1: leader } }
       - { id: health, kind: http, port: 2379, path: /health, fields: [{ name: health, role: status, equals: 'true' }] }
     impact: [{ severity: lost, text: PostgreSQL is read-only, capabilities: [orders] }]
   - name: patroni
@@ -33,7 +33,7 @@ services:
         kind: http
         port: 8008
         path: /patroni
-        fields: [{ name: role, role: raft, roles: { primary: leader, replica: follower } }]
+        fields: [{ name: role, role: member-role, roles: { primary: leader, replica: follower } }]
     impact: [{ severity: lost, text: No data can be read or written, capabilities: [orders] }]
   - { name: nginx, unit: nginx.service, checks: [{ id: port, kind: tcp, port: 8080 }] }
   - name: haproxy

@@ -80,7 +80,7 @@ describe('a service that has just started', () => {
 
   const CHAINFIRE = 'chainfire@node02';
   const reportsNoLeader: CheckResponder = (target, atMs) =>
-    target.instance === CHAINFIRE ? unhealthyResponse(atMs, { raft: 'candidate', term: 1 }) : undefined;
+    target.instance === CHAINFIRE ? unhealthyResponse(atMs, { memberRole: 'candidate', term: 1 }) : undefined;
   const chainfireWithUnit = (world: World, facts: Partial<UnitFacts>) =>
     instanceStateIn(withSnapshot(world, 'node02', [makeUnit('chainfire', facts)]), CHAINFIRE);
 
@@ -90,7 +90,7 @@ describe('a service that has just started', () => {
       verdict: 'starting',
       reason: reasonWithText('503 no leader, term 1'),
       label: 'no leader',
-      raft: 'candidate',
+      memberRole: 'candidate',
     });
     // The expected start time is 10 s. After twice that, the 503 response counts.
     expect(chainfireWithUnit(world, activeFor(10_000, 10_000)).verdict).toBe('starting');

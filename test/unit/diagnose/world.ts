@@ -57,8 +57,8 @@ export const passingProbe = (
   totalMs = 4,
 ): ProbeResult => {
   const { spec, node } = target;
-  const raft = node === nodeName(1) ? 'leader' : 'follower';
-  const response = checkKindOf(spec).healthyResponse(spec, { raft, size: 3 });
+  const memberRole = node === nodeName(1) ? 'leader' : 'follower';
+  const response = checkKindOf(spec).healthyResponse(spec, { memberRole, size: 3 });
   const success = { ...timing(atMs, totalMs), ok: true } as const;
   if (response.kind !== 'http' || response.json === undefined) return { ...success, response };
   const merged = Object.entries({ ...response.json, ...body });

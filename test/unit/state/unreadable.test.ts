@@ -65,11 +65,11 @@ it('a snapshot that throws is dropped with a notice, and the other observations 
 it.each(['constructor', '__proto__', 'toString'])(
   'does not map the Object.prototype key %s to a Raft role',
   (roleName) => {
-    const fields = [{ name: 'leads', role: 'raft', roles: { 1: 'leader' } }];
+    const fields = [{ name: 'leads', role: 'member-role', roles: { 1: 'leader' } }];
     const spec = checkSchema.parse({ id: 'role', kind: 'http', port: 1, fields });
     const response = { kind: 'http', status: 200, body: '', json: { leads: roleName } } as const;
     expect(
-      interpretResponse(spec, { ok: true, atMs: 0, phases: { totalMs: 1 }, response }).raft,
+      interpretResponse(spec, { ok: true, atMs: 0, phases: { totalMs: 1 }, response }).memberRole,
     ).toBeUndefined();
   },
 );

@@ -22,7 +22,7 @@ afterEach(() => servers.closeAll());
 const readFixture = (name: string): { readonly body: string; readonly base64: string } =>
   JSON.parse(readFileSync(new URL(`../../../fixtures/known/${name}.json`, import.meta.url), 'utf8'));
 
-const ROLE = { name: 'role', role: 'raft', roles: { master: 'leader', slave: 'follower' } };
+const ROLE = { name: 'role', role: 'member-role', roles: { master: 'leader', slave: 'follower' } };
 const redisCheck = { id: 'state', kind: 'line', port: 6379, send: ['INFO persistence', 'INFO replication'] };
 const mongoCheck = { id: 'state', kind: 'mongodb', port: 27017, fields: [{ name: 'state', role: 'info' }] };
 

@@ -43,7 +43,7 @@ const TIMER = 'dump.timer';
 const BALANCER_NODE = 'node04';
 
 const PAGE_CHECK = { id: 'page', kind: 'http', port: 80 };
-const ROLE_CHECK = { ...PAGE_CHECK, fields: [{ name: 'role', role: 'raft' }] };
+const ROLE_CHECK = { ...PAGE_CHECK, fields: [{ name: 'role', role: 'member-role' }] };
 const REPLICATION_CHECK = {
   ...PAGE_CHECK,
   fields: [

@@ -25,7 +25,7 @@ import {
   worldWithNodes,
 } from '../../diagnose/world.ts';
 
-const ROLE_CHECK = { id: 'role', kind: 'http', port: 80, fields: [{ name: 'role', role: 'raft' }] };
+const ROLE_CHECK = { id: 'role', kind: 'http', port: 80, fields: [{ name: 'role', role: 'member-role' }] };
 const REPLICATION_CHECK = {
   ...ROLE_CHECK,
   fields: [

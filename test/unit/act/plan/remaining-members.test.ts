@@ -51,7 +51,7 @@ it.each([
   'the plan of a restart doubts the vote of a peer that reports "stopped" only if the same check also reports its role (%s)',
   (_, isSameCheck, uncertainty) => {
     const status = { name: 'state', role: 'status', equals: 'running' };
-    const role = { name: 'role', role: 'raft' };
+    const role = { name: 'role', role: 'member-role' };
     const checks = (isSameCheck ? [[role, status], []] : [[role], [status]]).map((fields, index) => ({
       id: `check${index}`,
       kind: 'http',

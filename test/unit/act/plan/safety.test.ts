@@ -146,7 +146,7 @@ describe('the restart of a watched service', () => {
 
   it('restarting a primary that rejects writes because its disk is full is not proved safe', () => {
     const fields = [
-      { name: 'role', role: 'raft' },
+      { name: 'role', role: 'member-role' },
       { name: 'disk', role: 'fault', equals: 'full', message: 'cannot save', rejectsClients: true },
     ];
     const cluster = smallCluster({

@@ -24,7 +24,7 @@ export const clusterWithMembers = (kind: GroupKind, state: string): Cluster => {
 
 /** The fields of a service whose check reports the role of each member. */
 export const WITH_ROLES = {
-  checks: [{ id: 'role', kind: 'http', port: 80, fields: [{ name: 'role', role: 'raft' }] }],
+  checks: [{ id: 'role', kind: 'http', port: 80, fields: [{ name: 'role', role: 'member-role' }] }],
 };
 
 /** The members report these roles, from node01 on. A member that is `down` refuses connections. */

@@ -22,7 +22,7 @@ import {
 const topology = topologyFromYaml(`
 name: small
 services:
-  - { name: db, unit: db.service, quorum: {}, checks: [{ id: role, kind: http, port: 1, fields: [{ name: role, role: raft }] }] }
+  - { name: db, unit: db.service, quorum: {}, checks: [{ id: role, kind: http, port: 1, fields: [{ name: role, role: member-role }] }] }
   - { name: app, unit: app.service, interchangeable: true, requires: [db.service], after: [db.service], checks: [{ id: port, kind: tcp, port: 2 }] }
   - { name: web, unit: web.service, interchangeable: true, checks: [{ id: port, kind: tcp, port: 3 }] }
 `);

@@ -82,7 +82,7 @@ it('the check before an action does not count the vote of a member whose last po
   );
   expect(evaluateWorld(after).instances.get('chainfire@node03')).toMatchObject({
     verdict: 'ok',
-    raft: 'follower',
+    memberRole: 'follower',
   });
   expect(await objectionsTo('chainfire', before, after)).toEqual([
     expect.stringMatching(/^no good answer from chainfire on node03 .* quorum/u),

@@ -450,7 +450,7 @@ describe('a recorded response', () => {
     async (name, [, , expectedText, role]) => {
       const reading = await readingOf(name);
       expect(reading.reason === undefined ? 'ok' : reasonText(reading.reason)).toBe(expectedText);
-      expect(reading.raft).toBe(role);
+      expect(reading.memberRole).toBe(role);
     },
   );
 });

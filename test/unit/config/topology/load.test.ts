@@ -32,7 +32,7 @@ services:
         slow: 300ms
         fields:
           - { name: status, role: status, equals: healthy }
-          - { name: raft, role: raft }
+          - { name: raft, role: member-role }
     impact:
       - { severity: lost, text: nobody gets in, capabilities: [logins], perNode: true }
     mitigations:
@@ -195,18 +195,18 @@ const MISTAKES: readonly (readonly [string, string, string, RegExp, RegExp])[] =
     /did you mean health\?/u,
   ],
   [
-    'role: raft }',
-    'role: raft, oneOf: [leader, primary] }',
+    'role: member-role }',
+    'role: member-role, oneOf: [leader, primary] }',
     'primary',
-    /not a Raft role/u,
+    /not a member role/u,
     /leader.*learner/u,
   ],
   [
-    'name: raft, role: raft',
+    'name: raft, role: member-role',
     'name: raft, role: info',
     'health, documented',
-    /reports no Raft role/u,
-    /role: raft/u,
+    /reports no member role/u,
+    /role: member-role/u,
   ],
   [
     '{ from: client, to: front',

@@ -50,7 +50,10 @@ const verdictIn = (world: World) => evaluateWorld(world).services.get('db')?.ver
 
 test('reads the primary role of a database from its process titles', () => {
   expect(verdictIn(healthyPair)).toBe('ok');
-  expect(instanceStateIn(healthyPair, 'db@node01')).toMatchObject({ raft: 'leader', fixedRole: 'primary' });
+  expect(instanceStateIn(healthyPair, 'db@node01')).toMatchObject({
+    memberRole: 'leader',
+    fixedRole: 'primary',
+  });
 });
 
 test.each([

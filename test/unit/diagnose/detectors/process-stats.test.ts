@@ -176,7 +176,7 @@ test('a leader without file descriptors is degraded, but remains leader while it
     evaluateWorld(withProcessStats(runningShop(), { node01: { processes } })).instances.get('patroni@node01'),
   ).toMatchObject({
     verdict: 'degraded',
-    raft: 'leader',
+    memberRole: 'leader',
   });
 });
 

@@ -206,7 +206,7 @@ describe('an instance with unhealthy responses', () => {
       verdict: 'degraded',
       reason: reasonWithText('503 no leader, term 5'),
       label: 'no leader',
-      raft: 'candidate',
+      memberRole: 'candidate',
     });
   });
 
@@ -244,12 +244,12 @@ describe('an instance with unhealthy responses', () => {
 
   test('a Raft follower that reports the role "candidate" counts as a follower after one poll, and as a candidate after two', () => {
     const electing = onlyFor('chainfire@node03', (_target, atMs) =>
-      unhealthyResponse(atMs, { raft: 'candidate', term: 5 }),
+      unhealthyResponse(atMs, { memberRole: 'candidate', term: 5 }),
     );
     const once = afterPoll(healthyWorld(), electing);
     expect(evaluateWorld(once).services.get('chainfire')?.quorum).toMatchObject({ status: 'held', votes: 3 });
-    expect(instanceState(once, 'chainfire@node03').raft).toBe('follower');
-    expect(instanceState(afterPoll(once, electing), 'chainfire@node03').raft).toBe('candidate');
+    expect(instanceState(once, 'chainfire@node03').memberRole).toBe('follower');
+    expect(instanceState(afterPoll(once, electing), 'chainfire@node03').memberRole).toBe('candidate');
   });
 
   test('an instance goes from down to degraded with its first 503', () => {

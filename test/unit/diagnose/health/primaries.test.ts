@@ -17,7 +17,7 @@ services:
         port: 80
         path: /
         fields:
-          - { name: role, role: raft }
+          - { name: role, role: member-role }
           - { name: id, role: replication-id }
           - { name: formerId, role: replication-id }
 `);

@@ -338,7 +338,9 @@ describe('the voters of a group', () => {
             ? check
             : {
                 ...check,
-                fields: check.fields.map((field) => (field.role === 'raft' ? { ...field, oneOf } : field)),
+                fields: check.fields.map((field) =>
+                  field.role === 'member-role' ? { ...field, oneOf } : field,
+                ),
               },
         ),
       }));
@@ -352,7 +354,7 @@ describe('the voters of a group', () => {
       ).instances.get('chainfire@node03');
     expect(member(topologyAcceptingRoles('Leader', 'Follower', 'Nonvoter'), 'nonvoter')).toMatchObject({
       verdict: 'ok',
-      raft: 'learner',
+      memberRole: 'learner',
     });
     expect(member(topologyAcceptingRoles('leader', 'follower'), 'learner')).toMatchObject({
       verdict: 'degraded',

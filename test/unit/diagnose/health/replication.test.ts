@@ -183,7 +183,7 @@ describe('an action on a primary', () => {
     expect(plan(afterPolls(unpolledWorld(), 2, responder)).hazards).toEqual([STALE_REPLICA_HAZARD]);
   });
 
-  const role = [{ id: 'role', kind: 'http', port: 80, fields: [{ name: 'role', role: 'raft' }] }];
+  const role = [{ id: 'role', kind: 'http', port: 80, fields: [{ name: 'role', role: 'member-role' }] }];
   const port = [{ id: 'port', kind: 'tcp', port: 80 }];
   it.each<[string, object, number, readonly string[] | undefined]>([
     ['reports roles but no WAL positions', { checks: role }, 3, [STALE_REPLICA_HAZARD]],

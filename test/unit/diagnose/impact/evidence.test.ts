@@ -32,7 +32,7 @@ const evaluateAfter = (topology: Topology, responder?: CheckResponder, count = 4
 
 const IMPACT = 'impact: [{ severity: lost, text: Nobody can order }]';
 const FAILOVER_MITIGATION = 'mitigations: [{ text: Any instance serves, when: instances }]';
-const ROLE = '{ name: role, role: raft, roles: { master: leader, slave: follower } }';
+const ROLE = '{ name: role, role: member-role, roles: { master: leader, slave: follower } }';
 /** A topology with the single service db, which has these extra YAML keys and check fields. */
 const dbTopology = (more: readonly string[], fields = ''): Topology =>
   topologyFromYaml(`name: x
@@ -108,8 +108,8 @@ test('does not claim "No user impact" during a database failover, or while a dep
 
 test('forecasts the stop of a replica as harmless, but not the stop of a primary', () => {
   const cluster = evaluateAfter(shopTopology);
-  const harmless = membersOf(cluster, 'patroni').map(({ service, node, raft }) => [
-    raft,
+  const harmless = membersOf(cluster, 'patroni').map(({ service, node, memberRole }) => [
+    memberRole,
     whatIf(cluster, { kind: 'instance', service, node }).isHarmless,
   ]);
   expect(Object.fromEntries(harmless)).toEqual({ leader: false, follower: true });

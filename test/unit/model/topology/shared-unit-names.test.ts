@@ -26,7 +26,7 @@ import {
 
 const PATRONI = `unit: patroni.service
     quorum: { votes: 1 }
-    checks: [{ id: role, kind: http, port: 8008, path: /patroni, fields: [{ name: role, role: raft }] }]`;
+    checks: [{ id: role, kind: http, port: 8008, path: /patroni, fields: [{ name: role, role: member-role }] }]`;
 
 const TOPOLOGY_YAML = `
 name: databases
