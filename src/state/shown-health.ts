@@ -1,8 +1,8 @@
 /**
  * Decides how loud each row is. Checks judge an instance by itself, so a database that holds a lock is only degraded,
  * the web server in front of it is down, and the pooler between them is ok. The screen instead follows the causal graph:
- * the cause gets the loudest mark, and everything between it and the users says what it waits for. This affects only
- * the screen. Plans, events and `status` read the evaluated states. Pure.
+ * the cause gets the loudest mark, and everything between it and the users says what it waits for. The tables of
+ * `status` do the same. Plans, events, JSON and metrics have the evaluated states, so that one fault raises one alert. Pure.
  */
 
 import { detectorOf } from '../diagnose/detectors/list.ts';
@@ -163,7 +163,8 @@ const hasRedEffect = (cause: Finding, cluster: Cluster, shown: ShownHealth): boo
   return (headline.verdict === 'down' && explainsHeadline) || explainedBy(cause, cluster).some(isRed);
 };
 
-const computeShownHealth = (cluster: Cluster): ShownHealth => {
+/** The states as rows show them. A healthy cluster is returned as it is. */
+export const shownHealthIn = (cluster: Cluster): ShownHealth => {
   const causes = activeCauses(cluster);
   const findings = [...causes, ...cluster.warnings.filter(({ verdict }) => verdict === 'degraded')];
   const changed = changedInstances(cluster);
@@ -211,7 +212,5 @@ const computeShownHealth = (cluster: Cluster): ShownHealth => {
   return { ...shown, levels };
 };
 
-/** The states of the displayed cluster as its rows show them. A healthy cluster is returned as it is. */
-export const shownHealthOf = oncePer(displayedCluster, (state) =>
-  computeShownHealth(displayedCluster(state)),
-);
+/** The states of the displayed cluster as its rows show them. */
+export const shownHealthOf = oncePer(displayedCluster, (state) => shownHealthIn(displayedCluster(state)));

@@ -95,11 +95,11 @@ const SCENES: readonly LogsScene[] = [
   },
   { name: 'logs-ascii', prepare: withThreeNodeLogs, theme: ASCII, shows: ['624 dropped . following'] },
   {
-    name: 'logs-wrapped',
+    name: 'logs-raw',
     prepare: withThreeNodeLogs,
     keys: ['w'],
     hasSnapshot: true,
-    shows: ['refusing to start with a torn log', 'w cut'],
+    shows: ['refusing to start with a torn log', 'w messages'],
   },
   {
     name: 'logs-search',
@@ -140,7 +140,7 @@ const SCENES: readonly LogsScene[] = [
     name: 'logs-first',
     prepare: (store) => dispatchLogBatches(store, [numberedLogBatch('node01', 9000)], ALL_SOURCES_LIVE),
     keys: ['g'],
-    shows: ['6334 older lines are no longer kept', 'line 6335'],
+    shows: ['older lines are not shown; / searches them', 'line 6335'],
   },
   {
     name: 'logs-node',

@@ -303,7 +303,7 @@ testSampleScenes([
     hasSnapshot: true,
     shows: [
       'now active, not healthy yet',
-      'then ssh node01 -- sudo -n systemctl restart -- chainfire.service',
+      'ran ssh node01 -- sudo -n systemctl restart -- chainfire.service',
       '+2 more',
     ],
   },

@@ -9,6 +9,8 @@ import { alignColumns } from '../../model/text/columns.ts';
 import { formatAge } from '../../model/text/durations.ts';
 import type { TimeZone } from '../../model/text/time-zone.ts';
 import { elapsedOnNode } from '../../model/unit-state.ts';
+import { roleText } from '../../state/roles.ts';
+import { shownHealthIn } from '../../state/shown-health.ts';
 import { type CommandContext, refusal } from '../command.ts';
 import { hasConfig, tryConfig } from '../load-config.ts';
 import { readTargets } from '../targets.ts';
@@ -42,12 +44,13 @@ export const selectInstances = (cluster: Cluster, args: readonly string[]) => {
   const { targets } = readTargets('start', args, [], cluster);
   if (targets.some(({ kind }) => kind === 'step'))
     throw refusal('status does not report on a first-boot step', 'Run plasmatop status without it.');
-  const instances = instancesAmong(cluster, targets);
+  const shown = shownHealthIn(cluster);
+  const instances = instancesAmong(cluster, targets).map((one) => shown.instances.get(one.id) ?? one);
   // As in the tree, a whole service may be degraded although one of its instances is down.
   const verdicts = [...Map.groupBy(instances, ({ service }) => service)].flatMap(
     ([name, members]): readonly Verdict[] =>
       members.length === instancesOf(cluster, name).length
-        ? [cluster.services.get(name)?.verdict ?? 'unknown']
+        ? [shown.services.get(name)?.verdict ?? 'unknown']
         : members.map(({ verdict }) => verdict),
   );
   return { instances, verdict: worst(verdicts) };
@@ -55,7 +58,7 @@ export const selectInstances = (cluster: Cluster, args: readonly string[]) => {
 
 export type Selection = ReturnType<typeof selectInstances>;
 
-const instanceRow = ({ facts, atMs }: Cluster, instance: InstanceState): readonly string[] => {
+const instanceRow = ({ topology, facts, atMs }: Cluster, instance: InstanceState): readonly string[] => {
   const { service, node, verdict, reason, unit } = instance;
   const snapshot = facts.units.get(node);
   const ageMs = snapshot && elapsedOnNode(snapshot, unit?.stateChangeMs, atMs);
@@ -66,13 +69,13 @@ const instanceRow = ({ facts, atMs }: Cluster, instance: InstanceState): readonl
     unit ? `${unit.active} (${unit.sub})` : '-',
     ageMs === undefined ? '-' : formatAge(ageMs),
     `${unit?.mainPid || '-'}`,
-    reasonText(reason) || '-',
+    [roleText(topology, instance), reasonText(reason)].filter(Boolean).join('; ') || '-',
   ];
 };
 
 /** A row for each instance, and the diagnosis of the cluster if one of them or anything else has a fault. */
 export const selectionText = (cluster: Cluster, { instances }: Selection, zone: TimeZone): string => {
-  const headings = ['SERVICE', 'NODE', 'STATE', 'UNIT', 'FOR', 'PID', 'REASON'];
+  const headings = ['SERVICE', 'NODE', 'STATE', 'UNIT', 'FOR', 'PID', 'DETAILS'];
   const table = alignColumns([headings, ...instances.map((instance) => instanceRow(cluster, instance))]);
   const isAllWell = cluster.headline.verdict === 'ok' && instances.every(({ verdict }) => verdict === 'ok');
   return [...table, ...(isAllWell ? [] : ['', diagnosisText(cluster, zone)]), ''].join('\n');

@@ -29,6 +29,7 @@ import { listNodes, nodesPhrase } from '../../model/text/name-lists.ts';
 import { plural } from '../../model/text/phrases.ts';
 import type { TimeZone } from '../../model/text/time-zone.ts';
 import { isFolded, isPortOnly, serviceByName } from '../../model/topology/graph.ts';
+import { shownHealthIn } from '../../state/shown-health.ts';
 import { exitCode } from '../command.ts';
 
 /** Exit code of `plasmatop status`: blocked counts as down, starting and late as degraded. */
@@ -187,11 +188,12 @@ const serviceTable = (cluster: Cluster): readonly string[] => {
   const nodes = inventory.nodes.length <= MAX_NODE_COLUMNS ? inventory.nodes : [];
   const rows = [['SERVICE', 'STATE', 'REASON', ...nodes.map(({ name }) => name)]];
   const foldedServices = new Set(topology.services.filter(isFolded).map(({ name }) => name));
-  for (const service of cluster.services.values()) {
+  const { services, instances } = shownHealthIn(cluster);
+  for (const service of services.values()) {
     if (service.verdict === 'ok' && foldedServices.has(service.name)) continue;
     foldedServices.delete(service.name);
     const cells = nodes.map((node) => {
-      const instance = cluster.instances.get(`${service.name}@${node.name}`);
+      const instance = instances.get(`${service.name}@${node.name}`);
       return isStandby(instance) ? (instance?.label ?? '') : (instance?.verdict ?? '-');
     });
     const caveat =

@@ -83,7 +83,7 @@ const sourceText = (incidentCount: number, plannedCount: number): string => {
   if (incidentCount > 0)
     return 'plasmatop wrote this first draft from its recording. Check it, and answer the open questions.';
   return plannedCount > 0
-    ? 'plasmatop recorded no incident, only planned interruptions.'
+    ? 'The recording has no incident, only planned interruptions.'
     : 'plasmatop wrote this report from the journals of the nodes, because no incident was recorded.';
 };
 

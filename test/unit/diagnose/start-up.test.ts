@@ -80,7 +80,7 @@ describe('a service that has just started', () => {
 
   const CHAINFIRE = 'chainfire@node02';
   const reportsNoLeader: CheckResponder = (target, atMs) =>
-    target.instance === CHAINFIRE ? unhealthyResponse(atMs, { memberRole: 'candidate', term: 1 }) : undefined;
+    target.instance === CHAINFIRE ? unhealthyResponse(atMs, { raft: 'candidate', term: 1 }) : undefined;
   const chainfireWithUnit = (world: World, facts: Partial<UnitFacts>) =>
     instanceStateIn(withSnapshot(world, 'node02', [makeUnit('chainfire', facts)]), CHAINFIRE);
 

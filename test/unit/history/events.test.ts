@@ -134,7 +134,7 @@ describe('cluster events', () => {
     const quorumLost = afterPolls(healthy(), 2, (target, atMs) => {
       if (target.service !== 'chainfire') return undefined;
       return target.node === 'node01'
-        ? unhealthyResponse(atMs, { memberRole: 'candidate' })
+        ? unhealthyResponse(atMs, { raft: 'candidate' })
         : failingProbe(atMs, 'refused');
     });
     const lines = eventTexts(eventsBetween(healthy(), quorumLost));

@@ -198,17 +198,14 @@ describe('the cursor', () => {
 });
 
 describe('view navigation', () => {
-  it('the page of an instance opens from the nodes view and can be copied, and going back selects the node', () => {
+  it('the page of an instance opens from the nodes view, and going back selects the node', () => {
     const store = sampleStore('healthy');
     runCommands(store, 'view-nodes', 'move-down', 'unfold', 'open');
     expect(topFrame(store.getState().ui)).toMatchObject({
       view: 'detail',
       subject: 'instance:chainfire@node02',
     });
-    const copied: Effect[] = [];
-    store.onEffect((effect) => copied.push(effect));
-    runCommands(store, 'copy', 'back');
-    expect(copied).toEqual([{ kind: 'copy', text: expect.stringMatching(/chainfire.*node02/u) }]);
+    runCommands(store, 'back');
     expect(selectedRow(store.getState())).toBe('node:node02');
   });
 

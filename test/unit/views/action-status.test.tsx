@@ -41,7 +41,7 @@ it('wraps a long outcome message to three rows', () => {
   const state = storeWithAction({ phase: 'done', outcome: 'failed', endedAtMs: NOW_MS, message }).getState();
   const messageRow = expect.stringMatching(/^ {3}(?:no|leader) /u);
   expect(textOf(<ActionStatus />, state).split('\n')).toEqual([
-    expect.stringMatching(/^─ ✖ restart chainfire@node01 ─+ esc dismisses {2}4 details ─$/u),
+    expect.stringMatching(/^─ ✖ restart chainfire@node01 ─+ L log {2}esc dismisses {2}4 details ─$/u),
     messageRow,
     messageRow,
     messageRow,

@@ -2,6 +2,8 @@
 
 import { describe, expect, it } from 'vitest';
 import { brokenLoudnessRules, brokenTextRules } from '../../../bench/traces/screen-rules.ts';
+import { selectInstances } from '../../../src/commands/status/services.ts';
+import { statusText } from '../../../src/commands/status/text.ts';
 import { headlineClues } from '../../../src/diagnose/clues/clues.ts';
 import { withRecovery } from '../../../src/diagnose/incident/recovery.ts';
 import { heldTexts } from '../../../src/diagnose/incident/steady-headline.ts';
@@ -86,6 +88,11 @@ describe('the rows between the cause and the users', () => {
     expect(text).toMatch(/▸ app +◐ degraded waits for pooler/u);
     expect(text).toMatch(/▸ web +⊘ blocked/u);
     expect(cluster.services.get('app')?.verdict).toBe('ok');
+  });
+
+  it('have the same states in the tables of status', () => {
+    expect(statusText(slowDatabase)).toMatch(/^pooler +degraded +waits for database +degraded +degraded$/mu);
+    expect(selectInstances(slowDatabase, ['pooler']).verdict).toBe('degraded');
   });
 
   it('include the proxy that passes failures on, whose share the header has', () => {
@@ -194,8 +201,10 @@ describe('the header', () => {
   });
 
   it('says what it is waiting for while every row is already green', () => {
-    const connection = { state: 'connecting', sinceMs: START_MS + 15_000 } as const;
-    const cluster = evaluateSiteWith([{ kind: 'connection', node: 'node01', connection }]);
+    const connection = { state: 'connecting', sinceMs: healthySite.nowMs } as const;
+    const site = pollSite(healthySite, 8, []);
+    const connections = new Map([...site.facts.connections, ['node01', connection]]);
+    const cluster = evaluateWorld({ ...site, facts: { ...site.facts, connections } });
     expect(textOf(<Header rows={2} />, stateOf(cluster))).toMatch(
       /Checking 2 nodes … +waiting for the first lines of the logs/u,
     );

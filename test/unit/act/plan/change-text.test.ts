@@ -15,10 +15,9 @@ it('the plan text groups safe changes by reason, and does not list a custom comm
   expect(unprovedTexts([plan])).toEqual([]);
 });
 
-it('a rolling restart gives its reason once, although each step relies on another node', () => {
-  const cluster = smallCluster({ services: { web: {} } });
-  const plans = ['web@node01', 'web@node02'].map((target) => planOn(cluster, 'restart', target));
-  expect(safeTexts(plans)).toEqual([
-    'This is safe, because a healthy instance remains on node01 or node02, and it listens on no port.',
+it('the only reason of a plan does not repeat what the title says', () => {
+  const plan = planOn(smallCluster({ services: { web: {} } }), 'restart', 'web@node01');
+  expect(safeTexts([plan])).toEqual([
+    'This is safe, because a healthy instance remains on node02, and it listens on no port.',
   ]);
 });

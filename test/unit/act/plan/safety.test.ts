@@ -125,7 +125,7 @@ describe('a unit that is not watched', () => {
     const text = 'start of a on node01: it is not watched, so its purpose is not known';
     expect(unprovedTexts([plan])).toEqual([text]);
     expect(safeTexts([plan])).toEqual([
-      'restart of app on node01: a healthy instance remains on node02, and it listens on no port',
+      'The restart of app on node01 is safe, because a healthy instance remains on node02, and it listens on no port.',
     ]);
     expect(objectionsSinceConfirmation(planOn(smallCluster(), 'restart'), plan, 0)).toEqual([
       `${text}: check the plan again`,

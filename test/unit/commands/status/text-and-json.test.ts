@@ -150,7 +150,7 @@ describe('causes', () => {
 
   test('the status text of a lost quorum shows the cause, the affected instances and the chain from symptom to cause', () => {
     const outage = afterPolls(world, 3, (target, atMs) => {
-      if (target.instance === 'chainfire@node01') return unhealthyResponse(atMs, { memberRole: 'candidate' });
+      if (target.instance === 'chainfire@node01') return unhealthyResponse(atMs, { raft: 'candidate' });
       if (target.service === 'chainfire') return failingProbe(atMs, 'refused');
       return target.service === 'flaredb'
         ? unhealthyResponse(atMs, { chainfire: 'disconnected' })

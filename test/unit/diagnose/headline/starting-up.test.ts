@@ -51,7 +51,7 @@ describe('a quorum during start-up', () => {
   const forming: CheckResponder = (target, atMs) => {
     if (target.service !== 'chainfire') return allRefused(target, atMs);
     return target.node === 'node01'
-      ? unhealthyResponse(atMs, { memberRole: 'candidate' })
+      ? unhealthyResponse(atMs, { raft: 'candidate' })
       : failingProbe(atMs, 'refused');
   };
   const withUnitOnEachNode = (world: World, ...units: readonly UnitFacts[]): World =>
@@ -83,7 +83,7 @@ describe('a quorum during start-up', () => {
     const world = afterPolls(withSshState(worldWithNodes(3), connecting), 2, (target, atMs) => {
       if (target.service !== 'chainfire') return allRefused(target, atMs);
       return target.node === 'node01'
-        ? unhealthyResponse(atMs, { memberRole: 'follower' })
+        ? unhealthyResponse(atMs, { raft: 'follower' })
         : failingProbe(atMs, 'refused');
     });
     const failedUnit = makeUnit('chainfire', { active: 'failed', sub: 'failed' });
@@ -180,7 +180,7 @@ describe('dependent services during start-up', () => {
       (target, atMs) => {
         if (target.service === 'chainfire') return chainfire(atMs);
         if (target.service !== 'flaredb') return undefined;
-        return unhealthyResponse(atMs, { memberRole: 'candidate', chainfire: 'disconnected' });
+        return unhealthyResponse(atMs, { raft: 'candidate', chainfire: 'disconnected' });
       };
     const units = (chainfire: UnitFacts) => [chainfire, makeUnit('flaredb', activeFor(1000, 15_000))];
     const all = (world: World, chainfire: UnitFacts): World =>
@@ -285,7 +285,7 @@ describe('the headline during start-up', () => {
   test('the start-up headline says "no leader yet" if all members respond but none has been elected', () => {
     const responder: CheckResponder = (target, atMs) =>
       target.service === 'chainfire'
-        ? unhealthyResponse(atMs, { memberRole: 'candidate' })
+        ? unhealthyResponse(atMs, { raft: 'candidate' })
         : failingProbe(atMs, 'refused');
     const world = withUnitsOnAllNodes(
       afterPolls(withSshState(worldWithNodes(3), connecting), 2, responder),

@@ -265,7 +265,7 @@ describe('a lost quorum', () => {
       if (target.service !== 'chainfire') return undefined;
       return target.node === 'node01'
         ? failingProbe(atMs, 'refused')
-        : unhealthyResponse(atMs, { memberRole: 'candidate' });
+        : unhealthyResponse(atMs, { raft: 'candidate' });
     };
     // With `fall: 1` one poll decides, and the other members may not have been polled since.
     const before = healthyWorld();

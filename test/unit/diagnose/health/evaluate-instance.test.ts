@@ -244,7 +244,7 @@ describe('an instance with unhealthy responses', () => {
 
   test('a Raft follower that reports the role "candidate" counts as a follower after one poll, and as a candidate after two', () => {
     const electing = onlyFor('chainfire@node03', (_target, atMs) =>
-      unhealthyResponse(atMs, { memberRole: 'candidate', term: 5 }),
+      unhealthyResponse(atMs, { raft: 'candidate', term: 5 }),
     );
     const once = afterPoll(healthyWorld(), electing);
     expect(evaluateWorld(once).services.get('chainfire')?.quorum).toMatchObject({ status: 'held', votes: 3 });

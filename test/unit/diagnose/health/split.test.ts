@@ -97,7 +97,7 @@ const twoLeadersWithout =
   (...downNodes: readonly string[]): CheckResponder =>
   (target, atMs) => {
     if (target.instance === 'flaredb@node01' && downNodes.length > 2)
-      return unhealthyResponse(atMs, { memberRole: 'follower' });
+      return unhealthyResponse(atMs, { raft: 'follower' });
     if (target.service !== 'chainfire') return undefined;
     if (downNodes.includes(target.node)) return failingProbe(atMs, 'refused');
     return target.node === 'node02' ? passingProbe(target, atMs, { raft: 'leader' }) : undefined;

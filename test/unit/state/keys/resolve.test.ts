@@ -182,7 +182,7 @@ describe('the confirmation', () => {
     press(store, ['y']);
     press(store, ['enter']);
     expect(hasRunPlan(effects)).toBe(false);
-    expect(store.getState().ui.notice?.text).toContain('type chainfire');
+    expect(store.getState().ui.notice?.text).toContain('type "chainfire"');
     press(store, ['ctrl-u']);
     press(store, [...'chainfire', 'enter']);
     expect(hasRunPlan(effects)).toBe(false);

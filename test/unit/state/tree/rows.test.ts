@@ -18,11 +18,11 @@ const healthy = afterPolls(worldWithNodes(3), 3);
 const broken = afterPolls(healthy, 2, (target, atMs) => {
   if (target.service === 'chainfire') {
     return target.node === 'node01'
-      ? unhealthyResponse(atMs, { memberRole: 'candidate' })
+      ? unhealthyResponse(atMs, { raft: 'candidate' })
       : failingProbe(atMs, 'refused');
   }
   if (target.service === 'flaredb')
-    return unhealthyResponse(atMs, { memberRole: 'follower', chainfire: 'disconnected' });
+    return unhealthyResponse(atMs, { raft: 'follower', chainfire: 'disconnected' });
   return target.instance === 'flashdns@node02' ? failingProbe(atMs, 'refused') : undefined;
 });
 
