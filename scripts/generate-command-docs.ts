@@ -38,7 +38,7 @@ export const commandsDocument = async (): Promise<string> => {
     '<!-- Written by npm run generate. -->',
     'This page lists the commands of plasmatop, their flags and their exit codes. [Scripts](scripts.md) explains how to use them without a terminal.',
     '`plasmatop help COMMAND` prints the details of one command, with examples. `man plasmatop` has the details of all commands, and also lists the files and environment variables. In a checkout of the source, use `man -l man/plasmatop.1`.',
-    'A `NODE` is a host of the cluster. A `TARGET` is a service on one node (`nginx@web01`), a service on all its nodes (`nginx`), or a whole node (`web01`). A step is a oneshot unit that runs during a [first boot](first-boot.md), and is named like a service.',
+    'A `NODE` is a host of the cluster. A `TARGET` is a service on one node (`nginx@web01`), a service on all its nodes (`nginx`), or a whole node (`web01`). A step is a oneshot unit that runs during a [first boot](guide.md#a-first-boot), and is named like a service.',
     list(commands.map(({ spec }) => [spec.usage, spec.help])),
     '## Common flags',
     'Every command accepts these flags, unless its help says otherwise.',

@@ -28,7 +28,7 @@ export const diagnosesDocument = (): string =>
   `${[
     '# Diagnoses',
     '<!-- Written by npm run generate. -->',
-    'This page lists every problem that plasmatop detects, under its usual role. The kind appears in `status --json` and in metrics. [Causes and slowness](causes.md) explains how findings are linked.',
+    'This page lists every problem that plasmatop detects, under its usual role. The kind appears in `status --json` and in metrics. [How faults are detected](detection.md) explains what raises an alarm.',
     ...Object.entries(SECTIONS).flatMap(([role, [heading, text]]) => [`## ${heading}`, text, table(role)]),
   ].join('\n\n')}\n`;
 

@@ -16,6 +16,7 @@ const PLACES: Readonly<Partial<Record<Scope, string>>> = {
   'first-boot': 'boot view',
   steps: 'list of next steps',
   detail: 'detail page',
+  'remote-page': 'unit file view',
   'command-line': 'input of a command',
   'logs-search': 'log search',
 };
@@ -59,10 +60,10 @@ const SECTIONS: Readonly<Record<string, (binding: Binding) => boolean>> = {
   'Only in the command palette': () => true,
 };
 
-const INTRODUCTION = `This page lists every key and command of the console. In the console itself, press \`?\` to see the keys and why any of them is disabled. [The console](console.md) explains the views that the tables mention.
+const INTRODUCTION = `This page lists every key and command of the console. In the console itself, press \`?\` to see the keys and why any of them is disabled. [The guide](guide.md#read-the-screen) explains the screen.
 
 - A command that is written with a colon, such as \`:restart\`, has no key by default. To run it, press \`:\` to open the command palette, type a few letters of its name, and press Enter.
-- "Asks first" means that plasmatop shows a [confirmation](console.md#actions) before it changes anything.
+- "Asks first" means that plasmatop shows a [confirmation](actions.md) before it changes anything.
 - In a text field, Enter accepts the text, Esc cancels, and the arrow keys select or scroll.
 
 To change a key, use the name from the column "command" in the setting \`keys\` of your [configuration file](configuration.md). The keys of confirmations and text fields cannot be changed.

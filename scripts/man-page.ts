@@ -133,7 +133,7 @@ export const manPage = async (): Promise<string> => {
       .join(',\n'),
     '.PP',
     ...prose(
-      'The pages in docs/ of the package: getting-started.md, daily.md, incident.md, keys.md, configuration.md, settings.md, topology.md, scripts.md, security.md, rights.md, limits.md.',
+      'The pages in docs/ of the package: guide.md, keys.md, actions.md, configuration.md, settings.md, topology.md, scripts.md, security.md, rights.md, limits.md.',
     ),
   ];
   return `${lines.join('\n')}\n`;

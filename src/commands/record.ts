@@ -8,7 +8,7 @@ import { loadConfigWithServices } from './load-config.ts';
 
 export const command = defineCommand({
   flags: nodes,
-  examples: [['plasmatop record', 'run it as a service to record around the clock; see docs/daily.md']],
+  examples: [['plasmatop record', 'run it as a service to record around the clock; see docs/scripts.md']],
   exits: [
     ['73', 'the recording cannot be written'],
     ['130, 143', 'stopped by Ctrl-C or SIGTERM, the normal end'],

@@ -1,6 +1,7 @@
 /**
- * Walks through docs/daily.md, key by key. `press(key, pattern)` checks that the page mentions the key, presses it,
- * and waits for a matching screen. The whole program runs against the simulated demo cluster in virtual time.
+ * Walks through the weekly tasks and the logs in docs/guide.md. `press(key, pattern)` checks that these sections
+ * mention the key, presses it, and waits for a matching screen. The whole program runs against the simulated demo
+ * cluster in virtual time.
  */
 import { expect, it } from 'vitest';
 import { HEALTHY, patternWith, READY_FOR_YES, restartTitle } from '../helpers/screen-text.ts';
@@ -12,7 +13,7 @@ const CTRL_U = '\u0015';
 
 const open = async () => {
   const simulation = await openSimulated({ columns: 100, rows: 24, speed: 4 });
-  return { ...simulation, press: documentedKeyPresser('docs/daily.md', simulation.screen) };
+  return { ...simulation, press: documentedKeyPresser(['Weekly tasks', 'Logs'], simulation.screen) };
 };
 
 it('the documented keys sort by memory, find a timer and open a log, without changing a node', async () => {

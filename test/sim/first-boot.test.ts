@@ -1,5 +1,5 @@
 /**
- * Tests a first boot: in the console, as docs/first-boot.md describes it, and with `plasmatop wait`. `wait` exits with
+ * Tests a first boot: in the console, as docs/guide.md describes it, and with `plasmatop wait`. `wait` exits with
  * 1 on a timeout, and with 2 on a permanent failure. The whole program runs against the simulated demo cluster in
  * virtual time.
  */
@@ -38,7 +38,7 @@ describe('the console', () => {
     await simulation.clock.advance(200_000);
     const screen = await simulation.open([], SMALL_TERMINAL);
     await screen.until(/FlareDB has not joined on node03/u);
-    const press = documentedKeyPresser('docs/first-boot.md', screen);
+    const press = documentedKeyPresser(['A first boot'], screen);
     await press('5', /flaredb-cluster-join fail\w+, exit 1.* log +\S+ +join refused by leader/su);
     await press('n', /❯✖ flaredb-cluster-join/u);
     await press('1', /flaredb .*\n.*cluster-join +✖/u);

@@ -84,7 +84,7 @@ export const nearlyFullDisk: Detector = singleDetector(
   {
     kind: 'disk-nearly-full',
     title: 'Disk nearly full',
-    condition: 'A writable file system, which may be a tmpfs, has at most 10 % and at most 1 GiB free.',
+    condition: 'A writable file system, which may be a tmpfs, has little free space.',
   },
   'warning',
   (cluster) => {

@@ -71,7 +71,7 @@ const LIMITS: Readonly<Record<UnitLimit['kind'], LimitDescription>> = {
   cpu: {
     kind: 'cpu-limit',
     title: 'CPU quota reached',
-    condition: 'A slow unit or its slice is throttled by CPUQuota in at least half of its periods.',
+    condition: 'A slow unit or its slice is throttled by CPUQuota.',
     label: 'throttled',
     predicate: (limit) => `is throttled by CPUQuota=${limit.value}%${ownerSuffix(limit)}`,
     remedy: (limit) => `raise CPUQuota= of ${ownerText(limit)}, or find what uses the CPU time`,
@@ -79,8 +79,7 @@ const LIMITS: Readonly<Record<UnitLimit['kind'], LimitDescription>> = {
   memory: {
     kind: 'memory-limit',
     title: 'Memory limit reached',
-    condition:
-      'A slow unit or its slice keeps exceeding MemoryHigh, and waits for memory for a fifth of its time.',
+    condition: 'A slow unit or its slice keeps exceeding MemoryHigh.',
     label: 'throttled',
     predicate: (limit) =>
       `is throttled by MemoryHigh=${Math.round((limit.value ?? 0) / 1024 ** 2)}M${ownerSuffix(limit)}`,
@@ -97,7 +96,7 @@ const LIMITS: Readonly<Record<UnitLimit['kind'], LimitDescription>> = {
   disk: {
     kind: 'disk-wait',
     title: 'Waiting for a disk',
-    condition: 'A slow unit has waited for a disk for 80 % of the last 10 s.',
+    condition: 'A slow unit spends most of its time waiting for a disk.',
     label: 'slow disk',
     predicate: () => 'waits for a disk most of the time',
     remedy: () => 'find what keeps the disk busy (iostat -x 1)',
@@ -105,8 +104,7 @@ const LIMITS: Readonly<Record<UnitLimit['kind'], LimitDescription>> = {
   lock: {
     kind: 'file-lock',
     title: 'Waiting for a file lock',
-    condition:
-      'In two readings in a row, a slow unit waits for a file lock that a process outside the unit holds.',
+    condition: 'A slow unit waits for a file lock that a process outside the unit holds.',
     label: 'file lock',
     predicate: (limit) => `waits for a file lock that ${ownerText(limit)} holds`,
     remedy: (limit) => `let ${ownerText(limit)}${pidText(limit)} finish, or stop it; lslocks names the file`,
@@ -332,8 +330,7 @@ export const LIMIT_DETECTORS: readonly Detector[] = [
   {
     kind: 'slow-network',
     title: 'Slow network path',
-    condition:
-      'Half of the active connections between a slow service and a peer lose packets, or have a round trip of 100 ms (600 ms outside the cluster).',
+    condition: 'The connections between a slow service and a peer lose packets, or have a long round trip.',
     ...SLOWDOWN_FLAGS,
     isNetworkFault: true,
     onlyDelays: true,
@@ -342,8 +339,7 @@ export const LIMIT_DETECTORS: readonly Detector[] = [
   {
     kind: 'connection-hog',
     title: 'One client holds most connections',
-    condition:
-      'One client has at least six connections to a slow or failing server, more than half of all, and four times its usual number if that is known.',
+    condition: 'One client holds unusually many of the connections to a slow or failing server.',
     ...SLOWDOWN_FLAGS,
     isInferred: true,
     detect: (cluster) =>

@@ -101,7 +101,7 @@ export const loggedCause: Detector = {
   kind: 'logged-error',
   title: 'Error explains a failure',
   condition:
-    'Requests or checks fail at once, and the service or a dependency has begun within a minute of that to repeat an error that states a reason. One record is enough if it came just as the failures began.',
+    'Requests or checks fail, and the service or a dependency logs a new error that states a reason.',
   isCandidate: true,
   isInferred: true,
   isTransient: true,
@@ -133,7 +133,7 @@ export const loggedCause: Detector = {
 export const silentLog: Detector = {
   kind: 'silent-log',
   title: 'Log has stopped',
-  condition: 'A running service has logged a steady flow of lines, and then nothing for at least 20 s.',
+  condition: 'A running service has logged a steady flow of lines, and suddenly logs nothing.',
   role: 'anomaly',
   detect: (cluster) =>
     withInstances(cluster, cluster.facts.logErrors, ({ silences }) => silences)

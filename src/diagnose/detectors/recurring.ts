@@ -225,7 +225,7 @@ export const recurring: Detector = {
   kind: 'recurring',
   title: 'Intermittent fault',
   condition:
-    'In short succession, a unit has crashed at least twice, or a reboot or another cause has occurred at least three times. Restarts count from the third if another unit causes them, and otherwise from the sixth. A first crash is an anomaly for a minute.',
+    'A crash, a restart, a reboot or another fault keeps recurring. A first crash is only an anomaly.',
   isBetweenEpisodes: true,
   suggestsUndo: true,
   detect: (cluster, history) => {

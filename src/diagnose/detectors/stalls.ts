@@ -158,8 +158,7 @@ const presentStalls = (cluster: ClusterHealth): readonly Detection[] => {
 export const stalledService: Detector = {
   kind: 'stalled',
   title: 'Requests wait',
-  condition:
-    'Slow requests end at an instance or an outside host that does not answer in time. The signs are socket timers, an accept queue, clients that give up, or durations far above the past or the other nodes.',
+  condition: 'Slow requests end at an instance or an outside host that does not answer in time.',
   isInferred: true,
   isTransient: true,
   isCandidate: true,

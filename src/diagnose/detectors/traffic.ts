@@ -166,8 +166,7 @@ export const TRAFFIC_DETECTORS: readonly Detector[] = [
   {
     kind: 'failing-requests',
     title: 'Requests fail or are slow',
-    condition:
-      'An access log shows lasting failures, or requests that take four times as long as usual and at least 750 ms.',
+    condition: 'An access log shows lasting failures, or requests that take much longer than usual.',
     measuresUsers: true,
     role: 'symptom',
     detect: (cluster) => failingRequests(cluster).map((failing) => describeFailing(failing, cluster)),
@@ -182,7 +181,7 @@ export const TRAFFIC_DETECTORS: readonly Detector[] = [
   {
     kind: 'no-requests',
     title: 'Traffic has stopped',
-    condition: 'A service with steady traffic has logged no request for at least 15 s.',
+    condition: 'A service with steady traffic suddenly logs no requests.',
     role: 'anomaly',
     detect: describeSilence,
   },
@@ -196,7 +195,7 @@ export const TRAFFIC_DETECTORS: readonly Detector[] = [
   {
     kind: 'single-client-errors',
     title: 'One client gets errors',
-    condition: 'At least 5 % of the requests fail, but only those of one client.',
+    condition: 'Requests fail, but only those of one client.',
     role: 'notice',
     detect: describeSingleClient,
   },

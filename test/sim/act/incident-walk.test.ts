@@ -1,5 +1,5 @@
 /**
- * Walks through docs/incident.md, key by key. `press(key, pattern)` checks that the page mentions the key, presses it,
+ * Walks through the incident in docs/guide.md. `press(key, pattern)` checks that it mentions the key, presses it,
  * and waits for a matching screen. The whole program runs against the simulated demo cluster in virtual time.
  */
 import { expect, it } from 'vitest';
@@ -17,9 +17,9 @@ import { confirmDialog } from './helpers.ts';
 
 const TREE = /SERVICE +STATE/u;
 
-it('the keys in docs/incident.md diagnose and fix a lost quorum, and the report describes the incident', async () => {
+it('the keys in the guide diagnose and fix a lost quorum, and the report describes the incident', async () => {
   const { screen, audit, run } = await openSimulated({ scenario: 'quorum-loss', speed: 4 });
-  const press = documentedKeyPresser('docs/incident.md', screen);
+  const press = documentedKeyPresser(['An incident'], screen);
 
   await screen.until(pattern`${LOST_QUORUM}[\s\S]*✖ failed +✖ failed[\s\S]* iam +⊘ blocked`);
   await screen.until(pattern`${FIRST_STEP}[\s\S]*❯├─▸ chainfire +✖[\s\S]*─ chainfire: \[log\]`);

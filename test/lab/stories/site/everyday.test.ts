@@ -1,4 +1,4 @@
-/** Tests everyday tasks on the web site, each with the keys of docs/daily.md. */
+/** Tests everyday tasks on the web site, each with the keys of docs/guide.md. */
 
 import { it } from 'vitest';
 import { healthyPattern } from '../../../helpers/screen-text.ts';
