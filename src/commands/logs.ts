@@ -415,7 +415,7 @@ export const command = defineCommand({
       'plasmatop logs flaredb-cluster-join --node node02 --node node03 --json',
       'a first-boot step on two nodes',
     ],
-    ['plasmatop logs nginx --since 09:30 --until 09:45', 'a quarter of an hour'],
+    ['plasmatop logs iam --since 02:30 --until 02:45', 'a quarter of an hour'],
     ['plasmatop logs --grep "out of memory" --since 12h', 'search all units and kernels of all nodes'],
     ['plasmatop logs node02 -b -1 -n 50', 'everything on a node, from its previous boot'],
   ],

@@ -39,11 +39,11 @@ describe('the console', () => {
     const screen = await simulation.open([], SMALL_TERMINAL);
     await screen.until(/FlareDB has not joined on node03/u);
     const press = documentedKeyPresser(['A first boot'], screen);
-    await press('5', /flaredb-cluster-join fail\w+, exit 1.* log +\S+ +join refused by leader/su);
+    await press('5', /flaredb-cluster-join fail\w+, exit 1.* log +\S+ +error join refused by leader/su);
     await press('n', /❯✖ flaredb-cluster-join/u);
     await press('1', /flaredb .*\n.*cluster-join +✖/u);
     await press('n', /❯\W+cluster-join/u);
-    await press('L', /ERROR join refused by leader/u);
+    await press('L', /error join refused by leader/iu);
     await press('esc', /r rerun/u);
     await press('r', patternWith('su')`flaredb-cluster-join on node03.*restart.*${READY_FOR_YES}`);
     await press('Ctrl-Y', /flaredb-cluster-join@node03 .*done in <?\d+ s, exit 0/su);

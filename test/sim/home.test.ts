@@ -36,6 +36,8 @@ it('has a header of two rows, which grows for an incident and shrinks after it',
 
 it('the detail pane offers only tabs with content, and stays on the processes tab when the cursor moves to the next service', async () => {
   const { screen, fakeSsh } = await openSimulated({ hasRoutine: true });
+  await screen.until(/─ fiberlb: \[log\] requests {2}checks/u);
+  await screen.press(':', 'chainfire', 'enter');
   await screen.until(/─ chainfire: \[log\] checks {2}processes {2}graphs +─.*saved snapshot/su);
   expect(await openTab(screen, 'checks')).toMatch(/node01 +health +● ok +\d+ ms/u);
   expect(JSON.stringify(fakeSsh.sent)).not.toContain('/proc/diskstats');
@@ -89,6 +91,6 @@ it('shows the log of a failed step', async () => {
   await screen.until('already in use');
   await screen.press('1');
   await screen.until(
-    /flaredb-cluster-join on node03: \[log\].*\n [\d:]+ {2}node03 {2}flaredb-cluster-join/su,
+    /flaredb-cluster-join on node03: +details \[log\].*\n [\d:]+ {2}node03 {2}error join refused/su,
   );
 });

@@ -23,7 +23,7 @@ it('a recording can be browsed read-only, with plasmatop replay and from a live 
   fakeSsh.sent.length = 0;
   const replay = await open(['replay'], SMALL_TERMINAL);
   await replay.until(patternWith('su')`PAST 2026-03-02 03:00:\d\d.*${ARE_HEALTHY}`);
-  await replay.until(/iam .*stopped/u);
+  await replay.until(/IAM is down on node02: stopped/u);
   expect(await replay.press(':', 'how it began', 'enter')).toMatch(/PAUSED.*iam@node02 changed first/su);
   expect(await replay.press('r')).toContain('a recording is shown, so nothing can be changed');
   expect(await replay.press('<')).toMatch(HEALTHY);
@@ -33,7 +33,7 @@ it('a recording can be browsed read-only, with plasmatop replay and from a live 
   expect(fakeSsh.sent).toEqual([]);
 
   const liveConsole = await open([], SMALL_TERMINAL);
-  await liveConsole.until(/iam .*stopped/u);
+  await liveConsole.until(/IAM is down on node02: stopped/u);
   await liveConsole.press(':', 'how it began', 'enter');
   await liveConsole.until(/PAST .*iam@node02 changed first/su);
   expect(await liveConsole.press('r')).toContain(
@@ -55,7 +55,7 @@ it('reads events from the journals for periods without a recording', async () =>
   const { stdout } = await run('report');
   expect(stdout).toMatch(/^## Times without a recording.*^\| [\d:]+ \| iam@node02 \| stopped \|$/msu);
   const screen = await open([], SMALL_TERMINAL);
-  await screen.until(/iam .*stopped/u);
+  await screen.until(/IAM is down on node02: stopped/u);
   await screen.press('4');
   await screen.until(patternWith('su')`journal: started.*fiberlb@node02 .*journal: failed, ${KILLED}`);
 });

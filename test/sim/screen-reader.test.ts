@@ -28,7 +28,7 @@ it.each([
     await expectPrinted(
       patternWith(
         'msu',
-      )`^${restartTitle('fiberlb', 'node02')}\?$.*^runs, ssh .*restart -- fiberlb\.service$.*^Ctrl-Y for yes, run it\.$`,
+      )`^${restartTitle('fiberlb', 'node02')}\?$.*^Command: ssh .*restart -- fiberlb\.service$.*^Ctrl-Y for yes, run it\.$`,
       'enter',
     );
     await expectPrinted(patternWith('mu')`^restart fiberlb on node02: succeeded, ${RECOVERED_IN} `, 'ctrl-y');

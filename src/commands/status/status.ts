@@ -89,7 +89,7 @@ export const command = defineCommand({
   flags: { ...nodes, ...json },
   examples: [
     ['plasmatop status', 'summary, services, causes and next steps'],
-    ['plasmatop status nginx', 'one service on all its nodes; its state decides the exit code'],
+    ['plasmatop status chainfire', 'one service on all its nodes; its state decides the exit code'],
     ['plasmatop status --json | jq -r .headline.summary', 'only the summary'],
   ],
   exits: [

@@ -176,9 +176,9 @@ const safetyWithStandbys = ({ cluster, member, others }: JoinContext): Safety =>
   const possiblyPromoted = others.find((one) => mayHaveLedSince(cluster, member, one));
   if (possiblyPromoted !== undefined && member.fixedRole !== 'standby')
     return unproved(
-      `the standby of ${member.service} on ${possiblyPromoted.node} may have been promoted unobserved: ${member.node} would then be a second primary`,
+      `the replica of ${member.service} on ${possiblyPromoted.node} may have been promoted unobserved: ${member.node} would then be a second primary`,
     );
-  return safe(others.length === 0 ? 'no other node runs this database' : 'all other members are standbys');
+  return safe(others.length === 0 ? 'no other node runs this database' : 'all other members are replicas');
 };
 
 /** Whether a former primary follows another one only because of a command, such as `REPLICAOF` in Redis. */

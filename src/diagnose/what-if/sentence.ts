@@ -148,7 +148,7 @@ const lostServicesText = (topology: Topology, { lostServiceNames, during }: Stop
   const titlesOf = (names: readonly ServiceName[]) => names.map((name) => serviceTitle(topology, name));
   return [
     stopped && `No ${sentenceList(titlesOf(stopped), 'or')} would be left.`,
-    standby && `${sentenceList(titlesOf(standby))} would have a standby, but no primary.`,
+    standby && `${sentenceList(titlesOf(standby))} would have a replica, but no primary.`,
     running && `${sentenceList(titlesOf(running))} would keep running, but could not serve requests.`,
   ]
     .filter(Boolean)

@@ -29,6 +29,9 @@ import { BOOT_VERDICTS, bootTone } from './boot-labels.ts';
 /** `names`: the services or steps of the column. Each has a mark, unless the column only counts them. */
 type MatrixColumn = { readonly heading: string; readonly names: readonly string[]; readonly isCount?: true };
 
+/** A step with a longer name is headed by its last word, so that each step has a column at 80 columns. */
+const WHOLE_HEADING_MAX = 12;
+
 const namesOf = (entries: readonly BootEntry[]): readonly string[] => [
   ...new Set(entries.map(({ name }) => name)),
 ];
@@ -56,7 +59,7 @@ const columnChoices = (state: AppState): readonly (readonly MatrixColumn[])[] =>
       : [{ heading: chainNames.length === 0 ? 'services' : 'others', names: otherNames, isCount: true }];
   const stepOf = (name: string) => steps.find((step) => step.name === name);
   const headingOf = (name: string): string =>
-    name.startsWith(`${stepOf(name)?.service}-`) ? name.slice(name.lastIndexOf('-') + 1) : name;
+    stepOf(name) && name.length > WHOLE_HEADING_MAX ? name.slice(name.lastIndexOf('-') + 1) : name;
   const byService = Map.groupBy(chainNames, (name) => stepOf(name)?.service ?? name);
   const unitColumns = chainNames.map((name) => ({ heading: headingOf(name), names: [name] }));
   const serviceColumns = [...byService].map(([service, names]) => ({ heading: headingOf(service), names }));

@@ -100,7 +100,9 @@ export const serviceStateText = (app: AppState, row: ServiceRow, columns: number
   const shorterForms = [short, firstClauseOf(short), reasonCell(reason), memberLabel]
     .filter((text) => text !== '' && text !== verdict && !repeatsHeadline(app, text))
     .map((text) => withVerdict(verdict, text));
-  return shorterForms.find(fits) ?? verdict;
+  // Without its dependency, such a row would look like a fault of its own.
+  const lastResort = reason?.kind === 'lost-with' && fits(short) ? short : verdict;
+  return shorterForms.find(fits) ?? lastResort;
 };
 
 /** The number of an unnamed level, which stands before its first service. */

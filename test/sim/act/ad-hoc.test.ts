@@ -71,7 +71,7 @@ it('runs nothing if the command is empty or too long, or the confirmation text i
   expect(await screen.press('x'.repeat(1001), 'enter')).toContain('at most 1000 characters');
   await screen.press('esc', '!', 'uname', 'enter');
   await clock.advance(2000);
-  expect(await screen.press('ctrl-y')).toMatch(/type 3 nodes/iu);
+  expect(await screen.press('ctrl-y')).toMatch(/type "3 nodes"/iu);
   expectNoActionRan(simulation);
 });
 

@@ -32,7 +32,7 @@ it('after a confirmed stop of a service, start restores only that unit, and brin
   const { screen, audit } = cluster;
   const stopConfirmation = withoutLayout(await screen.press('l', 'j', 'j', ...paletteKeys('stop')));
   expect(stopConfirmation).toContain('node02$ sudo -n systemctl stop -- chainfire.service');
-  expect(stopConfirmation).toContain('flaredb, iam and 3 boot steps stop');
+  expect(stopConfirmation).toContain('flaredb, iam and 3 boot steps will stop');
   expect(stopConfirmation).toContain('To undo: bring up node02, or start only chainfire');
   expect(stopConfirmation).toContain('will hold for chainfire and flaredb: 3 votes now and 2 afterwards');
   await cluster.clock.advance(1000);
@@ -113,7 +113,7 @@ it('reruns a failed first-boot step when confirmed, but not when cancelled', asy
   await screen.press(...paletteKeys('rerun'));
   await confirmDialog(screen);
   await screen.until(/● rerun flaredb-cluster-join@node03 [\s\S]*done in <?\d+ s, exit 0/u);
-  expect(await screen.press('4', 'enter')).toMatch(/outcome +done in[\s\S]*ran +ssh [\s\S]*then +ssh /u);
+  expect(await screen.press('4', 'enter')).toMatch(/outcome +done in[\s\S]*ran +ssh [\s\S]*ran +ssh /u);
   expect(cluster.audit()).toMatchObject([{ verb: 'rerun' }, { outcome: 'succeeded', exitCode: 0 }]);
 });
 
@@ -145,7 +145,7 @@ it('brings up a node in rescue mode over the existing ssh connection, and propos
   const { screen, world } = await openSimulated(FAST_SIMULATION);
   await screen.press('2', 'down');
   world.rescue('node02');
-  await screen.until(/❯node02.*no data/u);
+  await screen.until(/next +bring up node02[\s\S]*❯node02.*no data/u);
   await screen.press(...paletteKeys('next steps'));
   expect(await screen.until(/bring up node02.*rescue mode/u)).not.toMatch(/restart|fix ssh/u);
   await screen.press('esc', '2', 'r');

@@ -134,7 +134,7 @@ const SCENES: readonly BootScene[] = [
     name: 'first-boot-join-fails',
     store: () => storeAtBootTime(64_000, { scenario: 'join-failure' }),
     hasSnapshot: true,
-    shows: ['is not ready without it', '14:02:21 join refused by leader'],
+    shows: ['is not ready without it', '14:02:21 error join refused by leader'],
   },
   {
     name: 'step-rerun',

@@ -118,7 +118,7 @@ export const LOGS_KEYS = [
     chords: ['w'],
     command: 'logs-raw',
     title: 'raw',
-    help: 'Show the lines as they were logged, with all prefixes, and wrap long ones; or only their messages again.',
+    help: 'Show the raw lines, with every prefix after the time, and wrap long ones; or only their messages again.',
     footer: true,
     titleNow: ({ logs }) => logs?.isRaw && 'messages',
     run: (state, logs) => withLogs(state, { isRaw: !logs.isRaw }),

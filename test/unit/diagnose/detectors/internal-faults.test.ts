@@ -152,7 +152,7 @@ test.each([
 test('the forecast for a stop of the primary says that the standby remains', () => {
   const cluster = evaluateWorld(healthyPair);
   expect(whatIf(cluster, { kind: 'instance', service: 'db', node: 'node01' }).sentence).toMatch(
-    /^db would have a standby, but no primary/u,
+    /^db would have a replica, but no primary/u,
   );
   expect(whatIf(cluster, { kind: 'service', service: 'db' }).sentence).toMatch(/^No db would be left/u);
 });
