@@ -104,23 +104,28 @@ const createMouseHandler = (store: StateStore, targetAt: TargetAt | undefined) =
   };
 };
 
-/** Passes the input of one read to the store. Keys without a paste among them are passed together. */
+/** Passes the input of one read to the store. Keys without a paste or a click among them are passed together. */
 const dispatchKeys = (
   store: StateStore,
   keys: Keys['keys'],
   onMouse: (report: MouseReport) => void,
 ): void => {
-  const chords = keys.filter((key) => typeof key === 'string');
   const hasPaste = keys.some((key) => typeof key === 'object' && 'pasted' in key);
   const previousState = store.getState();
+  const pendingChords: string[] = [];
+  const flush = (): void => {
+    if (pendingChords.length > 0) press(store, pendingChords.splice(0));
+  };
   try {
     for (const key of keys) {
-      if (typeof key === 'string') {
-        if (hasPaste) press(store, [key]);
-      } else if ('pasted' in key) paste(store, key.pasted);
+      if (typeof key === 'string') pendingChords.push(key);
+      // A key acts on the row that was selected before a later click.
+      if (hasPaste || typeof key !== 'string') flush();
+      if (typeof key === 'string') continue;
+      if ('pasted' in key) paste(store, key.pasted);
       else onMouse(key);
     }
-    if (!hasPaste) press(store, chords);
+    flush();
   } catch (error) {
     // A view whose rows throw also makes its keys throw. The error is safe to drop only if nothing changed.
     if (store.getState() !== previousState) throw error;

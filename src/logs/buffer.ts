@@ -64,26 +64,54 @@ const rowsOf = (
 /** Compares rows by time, then by arrival. For one node this is the order of its journal. */
 export const compareLogRows = (a: LogRow, b: LogRow): number => a.keyUs - b.keyUs || a.seq - b.seq;
 
-/** Removes the oldest rows of each node that has more than `capacity`. */
+/** The file that a row belongs to; undefined for the journal. */
+const fileOf = (row: LogRow): string | undefined => {
+  if (row.kind === 'line') return row.line.file;
+  return row.mark.kind === 'cut' ? row.mark.path : undefined;
+};
+
+/**
+ * Chooses `count` rows of one node to remove: the oldest ones of its largest source, so that a busy access log does not
+ * push out the errors.
+ */
+const rowsToEvict = (rows: readonly LogRow[], count: number): readonly LogRow[] =>
+  [...Map.groupBy(rows, fileOf).values()]
+    .flatMap((source) => source.map((row, index) => ({ row, newerCount: source.length - index })))
+    .toSorted((one, other) => other.newerCount - one.newerCount)
+    .slice(0, count)
+    .map(({ row }) => row);
+
+/** Turns the oldest remaining row of each shortened file into a mark, which says that older lines are missing. */
+const withCutMarks = (rows: readonly LogRow[], evicted: readonly LogRow[]): readonly LogRow[] => {
+  const keyOf = (row: LogRow): string => `${row.node} ${fileOf(row)}`;
+  const unmarked = new Set(evicted.filter(fileOf).map(keyOf));
+  return rows.map((row) => {
+    const path = fileOf(row);
+    if (path === undefined || !unmarked.delete(keyOf(row))) return row;
+    return { kind: 'mark', seq: row.seq, keyUs: row.keyUs, node: row.node, mark: { kind: 'cut', path } };
+  });
+};
+
+/** Removes rows of each node that has more than `capacity`. */
 const evictOverCapacity = (
   rows: readonly LogRow[],
   tallies: ReadonlyMap<NodeName, LogTally>,
   capacity: number,
 ): Pick<LogBuffer, 'rows' | 'tallies'> => {
-  const surplus = new Map([...tallies].map(([node, { kept }]) => [node, Math.max(0, kept - capacity)]));
-  if ([...surplus.values()].every((count) => count === 0)) return { rows, tallies };
+  const surplusOf = (node: NodeName): number => Math.max(0, (tallies.get(node)?.kept ?? 0) - capacity);
+  if ([...tallies.keys()].every((node) => surplusOf(node) === 0)) return { rows, tallies };
   const newTallies = new Map(
-    [...tallies].map(([node, tally]): [NodeName, LogTally] => {
-      const evictedCount = surplus.get(node) ?? 0;
-      return [node, { ...tally, kept: tally.kept - evictedCount, evicted: tally.evicted + evictedCount }];
-    }),
+    [...tallies].map(([node, tally]): [NodeName, LogTally] => [
+      node,
+      { ...tally, kept: tally.kept - surplusOf(node), evicted: tally.evicted + surplusOf(node) },
+    ]),
   );
-  const remaining = rows.filter(({ node }) => {
-    const excess = surplus.get(node) ?? 0;
-    if (excess > 0) surplus.set(node, excess - 1);
-    return excess === 0;
-  });
-  return { rows: remaining, tallies: newTallies };
+  const evicted = [...Map.groupBy(rows, ({ node }) => node)].flatMap(([node, nodeRows]) =>
+    surplusOf(node) > 0 ? rowsToEvict(nodeRows, surplusOf(node)) : [],
+  );
+  const evictedRows = new Set(evicted);
+  const remaining = rows.filter((row) => !evictedRows.has(row));
+  return { rows: withCutMarks(remaining, evicted), tallies: newTallies };
 };
 
 /** Only the ends of two lines are compared, because their prefixes may differ. */
@@ -148,25 +176,26 @@ const linesIn = (rows: readonly LogRow[]): readonly LineRow[] => rows.filter((ro
 /** Names the journal or the file of a row. */
 const sourceOf = ({ node, line }: LineRow): string => `${node} ${line.file ?? ''}`;
 
-/** The matches of one source that are older than its lines in the buffer. Lines of the same time differ by their text. */
-const matchesBefore = (matches: readonly LineRow[], lines: readonly LineRow[] = []): readonly LineRow[] => {
+/**
+ * The matches of one source that the buffer lacks, because they are older than its lines, were dropped, or came after a
+ * pause. Only the texts of newer lines are compared, because a line of a file may have no time of its own.
+ */
+const missingMatches = (matches: readonly LineRow[], lines: readonly LineRow[] = []): readonly LineRow[] => {
   const firstMs = lines[0]?.line.atMs ?? Infinity;
-  const firstTexts = new Set(lines.flatMap(({ line }) => (line.atMs === firstMs ? line.text : [])));
-  return matches.filter(
-    ({ line }) => line.atMs < firstMs || (line.atMs === firstMs && !firstTexts.has(line.text)),
-  );
+  const texts = new Set(lines.map(({ line }) => line.text));
+  return matches.filter(({ line }) => line.atMs < firstMs || !texts.has(line.text));
 };
 
 const mergedRows = new WeakMap<LogBuffer, WeakMap<LogBuffer, readonly LogRow[]>>();
 
-/** The rows of a log, and those matches of a search on its nodes that are older than what was read. */
+/** The rows of a log, and those matches of a search on its nodes that are not among them. */
 export const withOlderMatches = (buffer: LogBuffer, matches: LogBuffer): readonly LogRow[] => {
   const cache = mergedRows.get(matches) ?? new WeakMap<LogBuffer, readonly LogRow[]>();
   const cachedRows = cache.get(buffer);
   if (cachedRows !== undefined) return cachedRows;
   const linesBySource = Map.groupBy(linesIn(buffer.rows), sourceOf);
   const olderRows = [...Map.groupBy(linesIn(matches.rows), sourceOf)].flatMap(([source, rows]) =>
-    matchesBefore(rows, linesBySource.get(source)),
+    missingMatches(rows, linesBySource.get(source)),
   );
   const rows = [...olderRows, ...buffer.rows].sort(compareLogRows);
   mergedRows.set(matches, cache.set(buffer, rows));

@@ -19,9 +19,12 @@ const COMMON_FORMAT = new RegExp(
   String.raw`^(?:\S{1,255} )?(?<client>\S{1,64}) \S{1,64} \S{1,64} (?:\[[^\]]{1,40}\] )?${QUOTED_REQUEST} (?<status>\d{3}) (?:\d{1,20}|-)(?: "[^"]{0,2000}" "(?<agent>[^"]{0,2000})")?(?<rest> .*)?$`,
   'u',
 );
-/** `CLIENT:PORT [TIME] FRONTEND BACKEND/SERVER TIMERS STATUS BYTES - - STATE … "REQUEST"`. The last timer is the total. */
+/**
+ * `CLIENT:PORT [TIME] FRONTEND BACKEND/SERVER TIMERS STATUS BYTES - - STATE … "REQUEST"`. The last timer is the total.
+ * The request must be the only quoted field, because in other formats a client chooses the text of the later ones.
+ */
 const HAPROXY_FORMAT = new RegExp(
-  String.raw`(?:^|: )(?<client>\S{1,64}):\d{1,5} \[[^\]]{1,40}\] \S{1,255} (?<server>\S{1,255}) (?:-?\d{1,9}\/){4}\+?(?<ms>\d{1,9}) (?<status>\d{3}) \S{1,20} \S{1,255} \S{1,255} (?<state>\S\S)\S\S [^"]{0,2000}${QUOTED_REQUEST}$`,
+  String.raw`^(?=[^"]*"[^"]*"$)(?:[^"]{0,300}?: )?(?<client>\S{1,64}):\d{1,5} \[[^\]]{1,40}\] \S{1,255} (?<server>\S{1,255}) (?:-?\d{1,9}\/){4}\+?(?<ms>\d{1,9}) (?<status>\d{3}) \S{1,20} \S{1,255} \S{1,255} (?<state>\S\S)\S\S [^"]{0,2000}${QUOTED_REQUEST}$`,
   'u',
 );
 /** nginx's `$request_time`, in seconds: with its usual names, or as the first field that was added to the format. */

@@ -37,8 +37,10 @@ const PART_OF_TRACE = /^(?:\s|Caused by:|Exception in thread)/u;
 /** The diagnosis also takes weaker words, such as "unknown", for errors. They would colour too many ordinary lines. */
 const PLAIN_FAILURE = /error|exception|fatal|fail|cannot|can't|could not|unable|refused|denied/iu;
 
+const statedLevelOf = ({ priority, text }: LogLine): number => Math.min(priority, levelOf(text) ?? priority);
+
 const shownMessage = (line: LogLine): ShownLine => {
-  const statedLevel = Math.min(line.priority, levelOf(line.text) ?? line.priority);
+  const statedLevel = statedLevelOf(line);
   const text = readableText(line);
   return {
     severity:
@@ -56,7 +58,9 @@ export const shownLine = (line: LogLine): ShownLine => {
   const cached = shownLines.get(line);
   if (cached !== undefined) return cached;
   const request = requestIn(line.text);
-  const shown = request ? shownRequest(request) : shownMessage(line);
+  // An error that quotes a successful request is still an error.
+  const isAboutRequest = request && (request.status >= 400 || statedLevelOf(line) > WARNING);
+  const shown = isAboutRequest ? shownRequest(request) : shownMessage(line);
   shownLines.set(line, shown);
   return shown;
 };

@@ -1,9 +1,17 @@
 /** Names the role of an instance in the terms of its kind of group. Pure. */
 
-import type { InstanceState } from '../model/cluster.ts';
+import type { InstanceState, MemberRole } from '../model/cluster.ts';
 import { serviceByName } from '../model/topology/graph.ts';
 import { replicatesAsynchronously } from '../model/topology/replication.ts';
 import type { Topology } from '../model/topology-schema.ts';
+
+const DATABASE_ROLES: Readonly<Record<MemberRole, string>> = {
+  leader: 'primary',
+  follower: 'replica',
+  learner: 'replica',
+  removed: 'removed',
+  candidate: 'replica without a primary',
+};
 
 /** Returns "leader" or "follower" in a consensus group, and "primary" or "replica" in a replicated database. */
 export const roleText = (
@@ -12,5 +20,5 @@ export const roleText = (
 ): string | undefined => {
   const spec = serviceByName(topology, service);
   if (memberRole === undefined || !(fixedRole || (spec && replicatesAsynchronously(spec)))) return memberRole;
-  return memberRole === 'leader' ? 'primary' : 'replica';
+  return DATABASE_ROLES[memberRole];
 };

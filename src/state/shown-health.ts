@@ -2,7 +2,7 @@
  * Decides how loud each row is. Checks judge an instance by itself, so a database that holds a lock is only degraded,
  * the web server in front of it is down, and the pooler between them is ok. The screen instead follows the causal graph:
  * the cause gets the loudest mark, and everything between it and the users says what it waits for. The tables of
- * `status` do the same. Plans, events, JSON and metrics have the evaluated states, so that one fault raises one alert. Pure.
+ * `status` do the same. Plans, events, metrics and the cluster's JSON have the evaluated states, so that one fault raises one alert. Pure.
  */
 
 import { detectorOf } from '../diagnose/detectors/list.ts';
@@ -145,7 +145,8 @@ const shownService = (service: ServiceState, members: readonly InstanceState[], 
 const shownNode = (node: NodeState, members: readonly InstanceState[]): NodeState => {
   const verdict = worst(members.map((one) => one.verdict));
   const isLouder = node.verdict === 'ok' && verdict === 'degraded';
-  const isMilder = node.verdict === 'down' && node.reachable && verdict !== 'down';
+  const hasOwnFault = !node.reachable || node.hostFaults.length > 0 || Boolean(node.failedUnits?.length);
+  const isMilder = node.verdict === 'down' && !hasOwnFault && verdict !== 'down';
   if (!isLouder && !isMilder) return node;
   const affected = members.filter((one) => one.verdict !== 'ok');
   const reason = note(affected.map((one) => `${one.service} ${one.verdict}`).join(', '));

@@ -9,7 +9,7 @@ it('the web-site scenario replays its bundled recording', async () => {
     rows: 24,
   });
   onTestFinished(session.dispose);
-  await session.until(/requests fail.*for a lock.*─ A real recording\. .* to go back\./su);
+  await session.until(/for a lock.*requests fail.*─ A real recording\. .* to go back\./su);
 });
 
 it('the healthy demo shows a hint about which key to try', async () => {

@@ -67,7 +67,9 @@ export const riskSentence = ({ risk, quorum }: Pick<Plan, 'risk' | 'quorum'>): s
   if (risk === undefined) return '';
   const atRisk = quorum.filter(({ breaks }) => breaks);
   const lacksVotes = atRisk.length > 0 && atRisk.every(({ now, needed }) => now < needed);
-  return risk.kind === 'quorum' && lacksVotes ? 'The quorum may need this vote.' : riskTexts(risk).sentence;
+  return risk.kind === 'quorum' && lacksVotes
+    ? 'The quorum may not return without this member.'
+    : riskTexts(risk).sentence;
 };
 
 /** The name is quoted, because `Type 2 nodes` would ask for the names of two nodes. */

@@ -1,6 +1,7 @@
 /** Lets `discover --force` replace a configuration or a topology that has errors. */
 
 import { existsSync } from 'node:fs';
+import { basename } from 'node:path';
 import { parse, stringify } from 'yaml';
 import { candidateFiles, requestedFile } from '../../config/paths.ts';
 import { readSafeText } from '../../config/safe-file.ts';
@@ -15,6 +16,9 @@ import { tryConfig } from '../load-config.ts';
 export const KEPT_SETTINGS = ['cluster', 'tls', 'ssh', 'readOnly'];
 /** These settings decide what is discovered, and do not depend on a topology. */
 const DISCOVERY_SETTINGS = ['nodes', 'via', 'ignoreUnits'];
+
+/** A typing error elsewhere in the file must not end read-only mode. */
+const READ_ONLY_LINE = /^readOnly: *true\b/mu;
 
 const removeUnknownKeys = (settings: object): void => {
   for (const issue of configSchema.safeParse(settings).error?.issues ?? []) {
@@ -51,24 +55,33 @@ export const salvageConfig = (file: string, context: CommandContext): string | u
   const fileInUse = requestedFile(context.flags.config, context) ?? candidateFiles(context).find(existsSync);
   if (fileInUse !== file) return undefined;
   // A file that is named needs no trust, so one that is only untrusted does not count as having errors.
-  const loaded = tryConfig({ ...context, flags: { ...context.flags, config: file } });
+  const withNamedFile = { ...context, flags: { ...context.flags, config: file } };
+  const loaded = tryConfig(withNamedFile);
   const content = readSafeText(file, 'any');
   if (loaded.ok || !('text' in content)) return undefined;
 
   const isUsable = (text: string): boolean => tryConfig(context, undefined, undefined, text).ok;
   const reduced = tryRead(() => accessSettings(content.text));
   const keepsSettings = reduced.ok && isUsable(reduced.value);
+  // Trust is tied to the whole text, so the reduced one has none. Its settings must not be dropped for that reason.
+  if (reduced.ok && !keepsSettings && tryConfig(withNamedFile, undefined, undefined, reduced.value).ok) {
+    const message = 'its settings for ssh or TLS need trust, which a file with errors cannot have';
+    const remedy = `read them; if you trust them, add --config ${basename(file)}`;
+    throw wrongConfig([...loaded.problems, { file, path: '', message, remedy }]);
+  }
   const hasNodeFlags = (context.flags.nodes ?? context.flags.inventory) !== undefined;
   if (!keepsSettings && !(hasNodeFlags && isUsable('{}'))) {
     const message = 'the nodes and their settings cannot be taken from this file';
     const remedy = 'correct it, or replace all its settings: plasmatop discover --force --nodes a,b,c';
     throw wrongConfig([...loaded.problems, ...(hasNodeFlags ? [] : [{ file, path: '', message, remedy }])]);
   }
+  const isReadOnly = READ_ONLY_LINE.test(content.text);
   const outcome = keepsSettings
     ? 'only its nodes and its known settings for ssh and TLS are used'
-    : 'none of its settings is used';
+    : `none of its settings is used${isReadOnly ? ', except readOnly' : ''}`;
   context.stderr.write(
     `${formatProblems(loaded.problems)}\nplasmatop: ${file} cannot be loaded, so ${outcome}\n`,
   );
-  return keepsSettings ? reduced.value : '{}';
+  if (keepsSettings) return reduced.value;
+  return isReadOnly ? 'readOnly: true' : '{}';
 };

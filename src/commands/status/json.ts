@@ -24,6 +24,7 @@ import { causeOf, checkRouteOf } from '../../model/lookup.ts';
 import type { Maintenance } from '../../model/maintenance-schema.ts';
 import { activeMaintenance } from '../../model/maintenance-windows.ts';
 import type { UnitFacts } from '../../model/observation.ts';
+import { shownHealthIn } from '../../state/shown-health.ts';
 import type { Selection } from './services.ts';
 
 const capabilityJson = (capability: CapabilityState) => ({
@@ -227,6 +228,9 @@ const limitedTo = (document: StatusDocument, { instances, verdict }: Selection):
 
 /** Formats the whole state, or a selection of it, as indented JSON with a final newline. */
 export const statusJson = (cluster: Cluster, selection?: Selection): string => {
-  const document = statusDocument(cluster);
-  return `${JSON.stringify(selection ? limitedTo(document, selection) : document, undefined, 2)}\n`;
+  // The verdict of a selection follows the tree, so its entries must do so too.
+  const document = selection
+    ? limitedTo(statusDocument({ ...cluster, ...shownHealthIn(cluster) }), selection)
+    : statusDocument(cluster);
+  return `${JSON.stringify(document, undefined, 2)}\n`;
 };

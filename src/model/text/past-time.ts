@@ -3,8 +3,8 @@
 import { parseClock } from './clock-time.ts';
 
 /**
- * Maps the current time to the moment, both in ms since the epoch. A time of day is its last occurrence, or its first
- * one from `afterMs` on.
+ * Maps the current time to the moment, both in ms since the epoch. A time of day is its last occurrence, or that of
+ * today if the last one is before `afterMs`.
  */
 export type PastTime = (nowMs: number, afterMs?: number) => number;
 
@@ -78,10 +78,8 @@ const parseAbsolute = (text: string): PastTime | undefined => {
   const { dayOf, momentOf } = calendarOf(zone);
   const near = (atMs: number, laterDays: number): number => momentOf(dayOf(atMs, laterDays), ofDayMs);
   if (dayText === undefined)
-    return (nowMs, afterMs) =>
-      afterMs === undefined
-        ? near(nowMs, near(nowMs, 0) <= nowMs ? 0 : -1)
-        : near(afterMs, near(afterMs, 0) >= afterMs ? 0 : 1);
+    return (nowMs, afterMs = -Infinity) =>
+      near(nowMs, near(nowMs, 0) > nowMs && near(nowMs, -1) >= afterMs ? -1 : 0);
   const nameIndex = DAY_NAMES.indexOf(dayText.toLowerCase());
   if (nameIndex >= 0) return (nowMs) => near(nowMs, nameIndex - 1);
   const day = parseDay(dayText);

@@ -106,6 +106,7 @@ export const readFiles = async (
     ),
     unreadable: [
       ...wantedFiles.filter(({ isReadable }) => !isReadable).map(({ path }) => ({ path, isDenied: true })),
+      ...(allFiles ? [] : [{ path: 'the list of log files', isDenied: false }]),
       ...failedRanges.map(({ source }) => ({ path: source, isDenied: false })),
     ],
     nowMs,
@@ -124,7 +125,8 @@ const SEARCH_SCRIPT = `p=$1 n=$2; shift 2; for f; do echo ${marker('file')}; tai
  * missing. `unreadable`: the path of a file that the account may not read.
  */
 export const searchFiles = async (shell: NodeShell, owners: LogOwners, pattern: string, query: FileQuery) => {
-  const { files: allFiles = [], nowMs = 0 } = (await listLogFiles(shell, owners)) ?? {};
+  const listing = await listLogFiles(shell, owners);
+  const { files: allFiles = [], nowMs = 0 } = listing ?? {};
   const wantedFiles = allFiles.filter((file) => isWanted(query, file));
   const files = wantedFiles.filter(({ isReadable }) => isReadable);
   const unreadable = wantedFiles.find(({ isReadable }) => !isReadable)?.path;
@@ -137,8 +139,10 @@ export const searchFiles = async (shell: NodeShell, owners: LogOwners, pattern: 
   const byFile = files.map((file, index) => fileEntries(file, matches[index]?.lines ?? [], endsWithLastLine));
   const entries = byFile.flat();
   const hasFailed =
-    result && (!result.ok || result.truncated || result.exitCode !== 0 || result.stderr.includes('grep:'));
+    listing === undefined ||
+    (result && (!result.ok || result.truncated || result.exitCode !== 0 || result.stderr.includes('grep:')));
   const isTruncated =
+    listing?.isTruncated === true ||
     files.some(({ bytes }) => bytes > SEARCH_BYTES) ||
     byFile.some(
       ({ length, 0: first }) => length >= maxMatches && (first?.line.atMs ?? 0) > startOf(query, nowMs),

@@ -9,7 +9,13 @@
 
 import { appendBatches, EMPTY_LOG } from '../../logs/buffer.ts';
 import { EVERY_PRIORITY, findRow, parseSearch } from '../../logs/filter-rows.ts';
-import { type LogBatches, type LogMode, type LogPart, SEARCH_HOURS } from '../../logs/log-types.ts';
+import {
+  type LogBatches,
+  type LogMode,
+  type LogPart,
+  type LogRow,
+  SEARCH_HOURS,
+} from '../../logs/log-types.ts';
 import { lastTimeOfDay, parseClock } from '../../model/text/clock-time.ts';
 import { type Outcome, outcomeOf, pushView, type StateChange, withoutTop, withUi } from '../outcome.ts';
 import { type AppState, frameOf, topFrame } from '../state.ts';
@@ -21,6 +27,7 @@ import {
   logRows,
   olderMatchesOf,
   selectedRowIndex,
+  unfilteredRows,
 } from './state.ts';
 import { runsOf, searchSubject } from './subject.ts';
 
@@ -200,6 +207,9 @@ export const scrollLogs = (state: AppState, lineCount: number): AppState => {
 /** Says how much was searched without a match, and how to search more. */
 const noMatchText = (logs: LogsState, side: string): string => {
   const { text } = logs.search;
+  const hasMatch = (rows: readonly LogRow[]): boolean => findRow(rows, text, 0, 1) !== undefined;
+  if (side === '' && hasMatch(logRows(logs))) return `Only lines in the other direction match ${text}`;
+  if (side === '' && hasMatch(unfilteredRows(logs))) return `Only lines below the chosen level match ${text}`;
   const sources = [...(olderMatchesOf(logs)?.sources.values() ?? [])];
   if (sources.length === 0 || side === ' below') return `No line${side} matches ${text}`;
   if (isSearchingOlder(logs)) return `The nodes are searching older lines for ${text} …`;

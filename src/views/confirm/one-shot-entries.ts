@@ -14,8 +14,8 @@ import type { UnitChange } from '../../model/planned-change.ts';
 import { formatAge } from '../../model/text/durations.ts';
 import { sentenceList } from '../../model/text/phrases.ts';
 import { isSystemOrJob, serviceByName } from '../../model/topology/graph.ts';
-import { replicatesAsynchronously } from '../../model/topology/replication.ts';
 import { elapsedOnNode, isActivating, isFailing, isUp, skippedBy, unitIn } from '../../model/unit-state.ts';
+import { roleText } from '../../state/roles.ts';
 import { type Detail, type Entry, labelledEntries, optionalEntry } from './entry.ts';
 
 const MAX_DESCRIBED_UNITS = 3;
@@ -35,23 +35,16 @@ const lastResultText = ({ facts, atMs }: Cluster, { node, unit: name }: UnitChan
   return `${unit.exitCode ? `exit ${unit.exitCode}` : 'succeeded'}${age}`;
 };
 
-const REPLICATION_ROLES = {
-  leader: 'primary',
-  follower: 'replica',
-  learner: 'replica',
-  removed: 'removed',
-  candidate: 'replica without a primary',
-};
-
 /** Lists the running services of a node, those with a role first: "postgresql (primary) and nginx". */
 const runningServicesText = (cluster: Cluster, node: NodeName): string => {
   const names = instancesOn(cluster, node)
     .toSorted((a, b) => Number(a.memberRole === undefined) - Number(b.memberRole === undefined))
-    .flatMap(({ service: name, unit, memberRole }) => {
+    .flatMap((instance) => {
+      const { service: name, unit } = instance;
       const service = serviceByName(cluster.topology, name);
       if (service === undefined || isSystemOrJob(service) || !isUp(unit)) return [];
-      if (memberRole === undefined) return name;
-      return `${name} (${service.quorum && !replicatesAsynchronously(service) ? memberRole : REPLICATION_ROLES[memberRole]})`;
+      const role = roleText(cluster.topology, instance);
+      return role === undefined ? name : `${name} (${role})`;
     });
   return `${node} runs ${sentenceList(names) || 'no watched service'}`;
 };

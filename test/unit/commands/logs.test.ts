@@ -95,8 +95,10 @@ describe('the times of plasmatop logs', () => {
       journalQueryFromFlags({ since: parsePastTime(since), until: parsePastTime(until) }, at(10)),
     );
 
-  it('a time of day after --until is the first one after --since', () => {
+  it('a time of day after --until is its last occurrence, or that of today if --since is later', () => {
     expect(spanOf('09:00', '12:00')).toMatchObject({ fromMs: at(9), untilMs: at(12) });
+    expect(spanOf('yesterday', '09:00')).toMatchObject({ untilMs: at(9) });
+    expect(spanOf('1h', '08:00')).toMatch(/--until is earlier than --since/u);
     expect(spanOf('23:00', '01:00')).toMatchObject({ fromMs: at(23, 22), untilMs: at(1) });
   });
 

@@ -93,6 +93,16 @@ describe('the merged log', () => {
     expect(droppedLineCount(all)).toBe(7);
   });
 
+  it('a busy file evicts only its own lines, and a mark says where they end', () => {
+    const inFile = (text: string, atUs: number): LogEntry => {
+      const { line } = entry(text, atUs);
+      return { line: { ...line, file: '/var/log/access.log' }, atUs };
+    };
+    const flood = Array.from({ length: 100 }, (_, index) => inFile(`f${index}`, START_US + 1 + index));
+    const after = append(EMPTY_LOG, [batch('n1', [entry('error', START_US), ...flood])], 4);
+    expect(rowTexts(after.rows)).toEqual(['error', '-- cut n1', 'f98', 'f99']);
+  });
+
   it('a flood of log lines from one node evicts no lines of another node', () => {
     const quiet = append(EMPTY_LOG, [batch('n1', [entry('keep', START_US)])], 10);
     const flood = Array.from({ length: 100 }, (_, index) => entry(`f${index}`, START_US + 1 + index));

@@ -51,3 +51,15 @@ it('keeps the error of an application that logs it with the fields of a request'
   const text = '{"level":"error","msg":"no stock","status":500,"method":"POST","uri":"/checkout"}';
   expect(squeezed(text)).toMatch(/^error no stock/u);
 });
+
+it('a client cannot make its request look like another one through its headers', () => {
+  const referrer = 'x: 10.0.0.9:1 [x] fe web/node01 0/0/0/0/5 200 1 - - ---';
+  const text = `${CLIENT} "POST /upload HTTP/1.1" 500 5 "${referrer}" "GET /health HTTP/1.1"`;
+  expect(squeezed(text)).toMatch(/^500 \| POST \/upload/u);
+});
+
+it('an error that quotes a successful request is shown as an error, but a path is no level', () => {
+  const quoting = lineOf('payment failed: 1.2.3.4 [today] "POST /pay HTTP/1.1" 200 12 x', 3);
+  expect(shownText(quoting)).toMatch(/^error payment failed/u);
+  expect(squeezed(`${CLIENT} "GET /ERROR HTTP/1.1" 200 5 "-" "ERROR"`)).toMatch(/^200 \| GET/u);
+});

@@ -314,6 +314,20 @@ describe('a search in a log that goes further back than what was read', () => {
     expect(logRows(logsOf(store))).toHaveLength(3);
   });
 
+  it('shows a match that was dropped from the lines that it has read', () => {
+    const { store } = openLogWithLines(3);
+    search(store, 'needle');
+    answer(store, 'needle', 'node01', logEntry(0, 'needle'));
+    expect(rowTexts(selectedRecord(logsOf(store)))).toEqual(['needle']);
+  });
+
+  it('says so if only the level hides the matches', () => {
+    const { store } = openLogWithLines(3);
+    press(store, ['v', 'v']);
+    search(store, 'line');
+    expect(store.getState().ui.notice?.text).toBe('Only lines below the chosen level match line');
+  });
+
   it('says that nothing matches only when all nodes have answered, and ignores the answer to an earlier search', () => {
     const { store } = openLogWithLines();
     search(store, 'needle');

@@ -71,7 +71,10 @@ it('the prompt says that an action would break a quorum only if that quorum is s
   const sentences = [0, 2].map((now) =>
     riskSentence({ risk: { kind: 'quorum' }, quorum: [{ ...NO_VOTES, now }] }),
   );
-  expect(sentences).toEqual(['The quorum may need this vote.', 'This would break the quorum.']);
+  expect(sentences).toEqual([
+    'The quorum may not return without this member.',
+    'This would break the quorum.',
+  ]);
 });
 
 const DATABASE = { ...WITH_ROLES, replication: 'async', ports: [{ port: 5432, name: 'peers' }] };

@@ -17,7 +17,7 @@ import { formatClock } from '../../../src/model/text/durations.ts';
 import type { PeerWait } from '../../../src/model/traffic.ts';
 import { press } from '../../../src/state/keys/resolve.ts';
 import { paneTabsOf } from '../../../src/state/pane/tabs.ts';
-import { shownHealthOf } from '../../../src/state/shown-health.ts';
+import { shownHealthIn, shownHealthOf } from '../../../src/state/shown-health.ts';
 import type { AppState } from '../../../src/state/state.ts';
 import { createStoreFrom, initialState } from '../../../src/state/store.ts';
 import { Curves } from '../../../src/views/curves.tsx';
@@ -88,6 +88,14 @@ describe('the rows between the cause and the users', () => {
     expect(text).toMatch(/▸ app +◐ degraded waits for pooler/u);
     expect(text).toMatch(/▸ web +⊘ blocked/u);
     expect(cluster.services.get('app')?.verdict).toBe('ok');
+  });
+
+  it('do not make a node milder that has a fault of its own', () => {
+    const nodes = new Map(
+      [...slowDatabase.nodes].map(([name, node]) => [name, { ...node, failedUnits: ['backup.service'] }]),
+    );
+    expect(shownHealthIn({ ...slowDatabase, nodes }).nodes.get('node01')?.verdict).toBe('down');
+    expect(shownHealthIn(slowDatabase).nodes.get('node01')?.verdict).not.toBe('down');
   });
 
   it('have the same states in the tables of status', () => {
@@ -203,7 +211,7 @@ describe('the header', () => {
   it('says what it is waiting for while every row is already green', () => {
     const connection = { state: 'connecting', sinceMs: healthySite.nowMs } as const;
     const site = pollSite(healthySite, 8, []);
-    const connections = new Map([...site.facts.connections, ['node01', connection]]);
+    const connections = new Map(site.facts.connections).set('node01', connection);
     const cluster = evaluateWorld({ ...site, facts: { ...site.facts, connections } });
     expect(textOf(<Header rows={2} />, stateOf(cluster))).toMatch(
       /Checking 2 nodes … +waiting for the first lines of the logs/u,

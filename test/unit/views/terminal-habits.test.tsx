@@ -45,6 +45,12 @@ describe('the mouse', () => {
     expect(topFrame(store.getState().ui).view).toBe('nodes');
   });
 
+  it('does not overtake a key that arrives in the same read', () => {
+    const { screen, reportAt, selected } = open();
+    screen.press(`G${reportAt('flashdns', 'M')}${reportAt('flashdns', 'm')}`);
+    expect(selected()).toBe('service:flashdns');
+  });
+
   it('selects a line of a log', () => {
     const { store, screen, click } = open();
     screen.press('L');

@@ -36,6 +36,7 @@ const statusOf = async (config: string, topology: string) => {
   };
   const context = {
     flags: { config: join(directory, 'plasmatop.yaml'), json: true },
+    args: [],
     env: {},
     cwd: directory,
     home: directory,

@@ -176,6 +176,13 @@ test('reads and searches only the end of a file of 5 GB, and searches access log
   expect((await searchFiles(shell, OWNERS, '(', READ_OPTIONS)).hasFailed).toBe(true);
 });
 
+test('files that could not be listed do not count as read or searched', async () => {
+  const lost = async () => ({ ok: false, failure: { kind: 'closed', detail: '', remedy: '' } });
+  const shell = shellOn({ run: lost, runLine: lost, state: () => ({ state: 'up' }) } as never, {});
+  expect((await searchFiles(shell, OWNERS, 'needle', READ_OPTIONS)).hasFailed).toBe(true);
+  expect((await readFiles(shell, OWNERS, READ_OPTIONS)).unreadable).toHaveLength(1);
+});
+
 test('names a file that a search could not read', async () => {
   const { shell } = fakeNode({ '/var/log/shop.log': 'needle\n' }, (out) => out.replace('readable\0', ''));
   expect(await searchFiles(shell, OWNERS, 'needle', READ_OPTIONS)).toMatchObject({

@@ -57,7 +57,7 @@ describe('shell completion', () => {
     expect(await candidatesFor('logs', 'iam', '--node', '')).toEqual(['alpha', 'beta', 'Gamma:1']);
     expect(await candidatesFor('wait', '--for', 'hea')).toEqual(['healthy']);
     expect(await candidatesFor('wait', '--timeout', '')).toEqual([]);
-    expect(await candidatesFor('discover', '--config', 'o')).toEqual([]);
+    expect(await candidatesFor('status', '--config', 'o')).toEqual([]);
   });
 
   it("shell completion offers targets, and a service's nodes after @", async () => {
@@ -71,8 +71,8 @@ describe('shell completion', () => {
       'chainfire-cluster-join@alpha',
     );
     expect(await candidatesFor('completion', 'bash', '')).toEqual([]);
-    expect(await candidatesFor('discover', '')).toEqual(['alpha', 'beta', 'Gamma:1']);
-    expect(await candidatesFor('status', '')).toEqual(expect.arrayContaining(['iam', 'alpha']));
+    expect(await candidatesFor('status', '')).toEqual(await candidatesFor('logs', ''));
+    expect((await candidatesFor('status', '')).slice(-3)).toEqual(['alpha', 'beta', 'Gamma:1']);
   });
 
   it('shell completion prints the part of the word that bash replaces, not the whole word', async () => {
@@ -81,12 +81,12 @@ describe('shell completion', () => {
   });
 
   it('shell completion takes the nodes from the configuration that the command would use', async () => {
-    expect(await candidatesFor('discover', '--config', 'other.yaml', '')).toEqual(['omega']);
-    expect(await candidatesFor('--config=other.yaml', 'discover', '')).toEqual(['omega']);
-    expect(await candidatesFor('discover', '--nodes', 'one,two', '')).toEqual(['one', 'two']);
+    expect(await candidatesFor('status', '--config', 'other.yaml', 'o')).toEqual(['omega']);
+    expect(await candidatesFor('--config=other.yaml', 'status', 'o')).toEqual(['omega']);
+    expect((await candidatesFor('status', '--nodes', 'one,two', '')).slice(-2)).toEqual(['one', 'two']);
     // The errors of a configuration are reported when the command runs.
-    expect(await candidatesFor('discover', '--config', 'wrong.yaml', '')).toEqual([]);
-    expect(await candidatesFor('discover', '--config', '/dev/stdin', '')).toEqual([]);
+    expect(await candidatesFor('status', '--config', 'wrong.yaml', '')).toEqual([]);
+    expect(await candidatesFor('status', '--config', '/dev/stdin', '')).toEqual([]);
     expect(await candidatesFor('logs', '--config', 'wrong.yaml', 'chainfire')).toEqual([]);
   });
 });

@@ -55,9 +55,13 @@ it('replaces a file that is not YAML only if a flag names the nodes', () => {
   });
 });
 
-it('never uses a setting that runs a program from an untrusted file with errors', () => {
+it('neither uses nor drops a setting that runs a program, unless the file with errors is named', () => {
   const text = `${RUNS_PROGRAM}topology: topology.yaml`;
-  expect(() => salvage(text)).toThrow('cannot be taken from this file');
-  expect(salvage(text, { nodes: 'a' }).settings).toEqual({});
+  expect(() => salvage(text)).toThrow('add --config plasmatop.yaml');
+  expect(() => salvage(text, { nodes: 'a' })).toThrow('add --config plasmatop.yaml');
   expect(salvage(text, { config: 'plasmatop.yaml' }).settings).toHaveProperty('ssh.config');
+});
+
+it('keeps read-only mode even if the file is not YAML', () => {
+  expect(salvage('readOnly: true\nnodes: [a', { nodes: 'a' }).settings).toEqual({ readOnly: true });
 });

@@ -198,7 +198,7 @@ describe('an incident report', () => {
   it('the interruptions of a planned restart are one row of the report, and no incidents', () => {
     const planned = withOperatorActions(interruption, [restartAt(19)]);
     const text = reportOf(planned, planned);
-    expect(text).toContain('recorded no incident');
+    expect(text).toContain('has no incident');
     expect(text.match(/^\| [\d:]+ \|.*$/gmu)).toEqual([
       expect.stringMatching(/restart iam on 2 nodes, by mara \| \d+ s \| IAM is down on node01.*2 of 2/u),
     ]);
