@@ -94,7 +94,7 @@ it('the screenshot of the recorded web site fault is up to date', async () => {
   const recording = resolve('src/demo/web-site');
   const { screen, skip } = await openScene({ args: ['replay', recording], columns: 132, rows: 34 });
   await skip(115_000);
-  await screen.until(/requests fail.*waits for a lock/su);
+  await screen.until(/waits for a lock.*requests fail/su);
   expectScreenshot('web-site', screen);
 });
 

@@ -39,7 +39,7 @@ export type FileRange = Range & {
 
 /** The limits for one reading: of one range, and of all ranges together. They bound the cost for the node. */
 export const RANGE_BYTES = 512 * 1024;
-export const READING_BYTES = 4 * 1024 ** 2;
+const READING_BYTES = 4 * 1024 ** 2;
 const SAMPLE_BYTES = 128 * 1024;
 const HEAD_BYTES = 4 * 1024;
 

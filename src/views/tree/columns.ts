@@ -96,7 +96,7 @@ const distinctSuffixes = (names: readonly string[]): readonly string[] => {
 type IndentedService = { readonly name: string; readonly depth: number };
 
 /** The services in the order and depth of the tree by dependency. */
-export const indentByDependency = (
+const indentByDependency = (
   forest: readonly DependencyNode[],
   depth = 0,
 ): readonly IndentedService[] =>
@@ -106,7 +106,7 @@ export const indentByDependency = (
  * Width of the longest name, whatever is folded or filtered: a service after its guides and its fold mark, a node one
  * step further in.
  */
-export const nameColumnsOf = (
+const nameColumnsOf = (
   services: readonly IndentedService[],
   nodes: readonly ClusterNode[],
 ): number => {
@@ -180,7 +180,7 @@ export const treeColumns = (shape: TreeShape, columns: number): TreeColumns => {
 export const VERDICT_COLUMNS = 10;
 
 /** Returns the columns of a sorted tree, whose rows are instances. The sorted figure always has its column. */
-export const sortedColumns = (
+const sortedColumns = (
   { nameColumns, measured }: TreeShape,
   columns: number,
   sort: Figure,
