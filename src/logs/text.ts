@@ -71,7 +71,7 @@ export const markText = (node: string, mark: LogMark): string => {
     case 'cut':
       return `older lines of ${mark.path} on ${node} were not read`;
     case 'dropped':
-      return `${mark.count} lines of ${node} dropped: too many at once`;
+      return `${plural(mark.count, 'line')} of ${node} dropped: too many at once`;
   }
 };
 
@@ -82,7 +82,7 @@ export const unreadFilesProblem = ([first, ...others]: readonly UnreadFile[]) =>
   return first.isDenied
     ? {
         detail: `no permission to read ${files}`,
-        remedy: 'let the ssh account read it, usually with the group adm',
+        remedy: 'let the ssh account read it; see docs/rights.md',
       }
     : { detail: `${files} could not be read`, remedy: 'try again' };
 };

@@ -121,6 +121,8 @@ export const withHeaderHistory = (before: AppState, state: AppState): AppState =
     ...state,
     debouncedCluster: isLive && isTransientChange(previous, state.cluster) ? previous : undefined,
     ...steadyHeadline(isLive && !state.fleet ? before : {}, before.cluster, state.cluster),
+    // Once this console has seen an incident, the one from before its start is no longer the last.
+    earlierIncident: state.cluster.incident ? undefined : state.earlierIncident,
     bootSinceMs: clusterBootStartMs(state),
     healthySinceMs: isHealthy ? (state.healthySinceMs ?? state.nowMs) : undefined,
   };

@@ -28,3 +28,12 @@ export const showRemotePage = (state: AppState, request: RemotePageRequest): Out
 /** Returns false once the page for this request has been closed or replaced. */
 export const isRemotePageOpen = ({ remotePage, ui }: AppState, request: RemotePageRequest): boolean =>
   remotePage?.request === request && ui.stack.some(({ view }) => view === 'remote-page');
+
+/** The text of the open page. Output that is the same on all nodes has no heading, so that it can be saved as data. */
+export const remotePageText = ({ remotePage }: AppState): string | undefined => {
+  const lines = remotePage?.lines ?? [];
+  const isOneOutput =
+    remotePage?.request.kind === 'output' && lines.filter(({ as }) => as !== undefined).length === 1;
+  const shownLines = isOneOutput ? lines.filter(({ as }) => as === undefined) : lines;
+  return shownLines.length === 0 ? undefined : shownLines.map(({ text }) => `${text}\n`).join('');
+};

@@ -10,7 +10,7 @@ const DATABASE_ROLES: Readonly<Record<MemberRole, string>> = {
   follower: 'replica',
   learner: 'replica',
   removed: 'removed',
-  candidate: 'replica without a primary',
+  candidate: 'disconnected replica',
 };
 
 /** Returns "leader" or "follower" in a consensus group, and "primary" or "replica" in a replicated database. */

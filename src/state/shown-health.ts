@@ -108,7 +108,19 @@ const relayingInstances = (cluster: Cluster): readonly InstanceState[] =>
     ),
   );
 
+const isRunningAndNotDown = ({ unit, verdict }: InstanceState): boolean => isUp(unit) && verdict !== 'down';
+
 const reasonOf = ({ why }: Finding): Reason => note(why);
+
+/** The running services that still suffer from a repaired cause. None of them is red, as it would look like a new one. */
+const recoveringServices = (cluster: Cluster): readonly ServiceState[] => {
+  const recoveries = cluster.causes.filter((cause) => detectorOf(cause).isRecovery);
+  const names = new Set(recoveries.flatMap((one) => explainedBy(one, cluster)).map(({ service }) => service));
+  return [...names]
+    .flatMap((name) => cluster.services.get(name) ?? [])
+    .filter(({ name, verdict }) => verdict === 'down' && membersOf(cluster, name).every(isRunningAndNotDown))
+    .map((service) => ({ ...service, verdict: 'degraded' }));
+};
 
 /** The instances whose shown verdict differs from the evaluated one. A later entry replaces an earlier one. */
 const changedInstances = (cluster: Cluster): ReadonlyMap<InstanceId, InstanceState> => {
@@ -169,9 +181,11 @@ export const shownHealthIn = (cluster: Cluster): ShownHealth => {
   const causes = activeCauses(cluster);
   const findings = [...causes, ...cluster.warnings.filter(({ verdict }) => verdict === 'degraded')];
   const changed = changedInstances(cluster);
-  if (findings.length + changed.size === 0) return cluster;
+  const recovering = recoveringServices(cluster);
+  if (findings.length + changed.size + recovering.length === 0) return cluster;
   const instances = new Map<InstanceId, Shown<InstanceState>>([...cluster.instances, ...changed]);
   const services = new Map<string, Shown<ServiceState>>(cluster.services);
+  for (const service of recovering) services.set(service.name, service);
   const nodes = new Map<string, Shown<NodeState>>(cluster.nodes);
   const update = <Key, State>(states: Map<Key, State>, key: Key, change: (state: State) => State): void => {
     const state = states.get(key);

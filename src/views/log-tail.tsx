@@ -6,6 +6,7 @@ import { shownText } from '../logs/shown-line.ts';
 import type { NodeName } from '../model/inventory.ts';
 import type { LogLine } from '../model/observation.ts';
 import { parseResourceRef } from '../model/resource-ref.ts';
+import { listNodes } from '../model/text/name-lists.ts';
 import { serviceByName } from '../model/topology/graph.ts';
 import { condensedLog, instanceLog, journalOf, LOG_NODES_MAX, logOwnersIn } from '../state/pane/log.ts';
 import { nodesIn } from '../state/pane/scope.ts';
@@ -83,6 +84,9 @@ export const LogTail = ({ scope }: ScopeProps) => {
   const lineCount = rows - Number(hasHint);
   const nodeLimitText =
     nodesIn(scope.instances).length > LOG_NODES_MAX ? ` of more than ${LOG_NODES_MAX} nodes` : '';
+  // The busy log of another service may have crowded a node's lines out of the few that were read at the start.
+  const omittedNodes = nodesIn(scope.instances).filter((node) => !instances.some((one) => one.node === node));
+  const omissionText = omittedNodes.length > 0 ? `, including that of ${listNodes(omittedNodes)}` : '';
   const [firstInstance] = instances;
   const sourceKey = sourceKeyFor(instances);
   const lines = instances
@@ -106,7 +110,7 @@ export const LogTail = ({ scope }: ScopeProps) => {
       <LogLines lines={lines} />
       {hasHint && (
         <Row paddingLeft={1}>
-          <KeyHint command="logs">{`opens the whole log${nodeLimitText}.`}</KeyHint>
+          <KeyHint command="logs">{`opens the whole log${nodeLimitText || omissionText}.`}</KeyHint>
         </Row>
       )}
     </Stack>

@@ -60,8 +60,16 @@ export const locateCommand = async (argv: readonly string[]): Promise<Located> =
     : { name: 'watch', command: watch, at };
 };
 
+/** Other tools run a command on a host with these words. */
+const SHELL_WORDS = ['run', 'exec', 'ssh', 'shell'];
+
 /** Throws a `Refusal` if the argument looks like a mistyped command. Names with digits or dots count as nodes. */
 const refuseMistyped = (argument: string): void => {
+  if (SHELL_WORDS.includes(argument))
+    throw refusal(
+      `there is no command ${argument}`,
+      `To run a command on nodes, press ! in the console. If it is a node: plasmatop watch ${argument}`,
+    );
   if (isVerb(argument)) throw refusal(`there is no command ${argument}`, `Use ${commandFor(argument)}`);
   const near = /^[a-z-]*$/iu.test(argument) && nearestName(argument, COMMANDS);
   if (near)

@@ -189,7 +189,7 @@ const phaseAfterRepair = (
     return leftovers[0] === findings[0] && elapsedMs < UNRESOLVED_MS ? 'unresolved' : undefined;
   // The failures of a rare path are remembered for longer, although it is seen to work.
   const areOnlyOldFailures =
-    haveFailuresStopped(cluster) &&
+    (isFading || haveFailuresStopped(cluster)) &&
     leftovers.length > 0 &&
     leftovers.every((one) => detectorOf(one).measuresUsers);
   if (elapsedMs >= MEMORY_MS && !areOnlyOldFailures) return undefined;

@@ -34,7 +34,7 @@ const EntryRow = ({ label, text, tone, marker, indent = 0, labelColumns }: Entry
       <Cell tone={marker ? tone : 'faint'} width={labelColumns + indent}>
         {marker ? markerSymbol(marker, symbols.check) : label}
       </Cell>
-      <Label tone={marker === 'check' ? 'plain' : tone}>{text}</Label>
+      <Label tone={marker && tone === 'ok' ? 'plain' : tone}>{text}</Label>
     </Row>
   );
 };

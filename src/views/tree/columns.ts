@@ -96,20 +96,14 @@ const distinctSuffixes = (names: readonly string[]): readonly string[] => {
 type IndentedService = { readonly name: string; readonly depth: number };
 
 /** The services in the order and depth of the tree by dependency. */
-const indentByDependency = (
-  forest: readonly DependencyNode[],
-  depth = 0,
-): readonly IndentedService[] =>
+const indentByDependency = (forest: readonly DependencyNode[], depth = 0): readonly IndentedService[] =>
   forest.flatMap((node) => [{ name: node.service, depth }, ...indentByDependency(node.children, depth + 1)]);
 
 /**
  * Width of the longest name, whatever is folded or filtered: a service after its guides and its fold mark, a node one
  * step further in.
  */
-const nameColumnsOf = (
-  services: readonly IndentedService[],
-  nodes: readonly ClusterNode[],
-): number => {
+const nameColumnsOf = (services: readonly IndentedService[], nodes: readonly ClusterNode[]): number => {
   const guides = Math.max(0, ...services.map((service) => service.depth)) * GUIDE_WIDTH;
   return Math.max(
     ...services.map((service) => service.depth * GUIDE_WIDTH + MARKER_WIDTH + width(service.name)),
@@ -180,11 +174,7 @@ export const treeColumns = (shape: TreeShape, columns: number): TreeColumns => {
 export const VERDICT_COLUMNS = 10;
 
 /** Returns the columns of a sorted tree, whose rows are instances. The sorted figure always has its column. */
-const sortedColumns = (
-  { nameColumns, measured }: TreeShape,
-  columns: number,
-  sort: Figure,
-): TreeColumns => {
+const sortedColumns = ({ nameColumns, measured }: TreeShape, columns: number, sort: Figure): TreeColumns => {
   const { take, grow } = createWidthBudget(columns - MARGINS - UNIT_COLUMNS.restarts.width - 2);
   const name = grow(0, Math.min(nameColumns, NAME_WIDTH.max));
   const state = take(VERDICT_COLUMNS - 1) ? VERDICT_COLUMNS : 1;

@@ -226,7 +226,7 @@ describe('configured key bindings', () => {
     ]);
     expect(keyProblems('  restrat: Z\n  copy: j\n')).toEqual([
       '3 keys.restrat: there is no command restrat whose key could be chosen / did you mean restart?',
-      expect.stringMatching(/^4 keys\.copy: j is the key of move-down, too, in logs, tree, nodes/u),
+      expect.stringMatching(/^4 keys\.copy: j is the key of move-down, too, in logs, remote-page, tree/u),
     ]);
     expect(keyProblems('  copy: {}\n')).toEqual([
       expect.stringMatching(/^3 keys\.copy: "copy" is not a key/u),

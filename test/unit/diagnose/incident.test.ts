@@ -88,6 +88,14 @@ describe('after the repair', () => {
     },
   );
 
+  it('the old failures of a rare path do not end the recovery, even after a minute', () => {
+    const { atMs } = evaluateWorld(repaired);
+    const failures = [requestFailure({ sinceMs: atMs - 60_000, lastMs: atMs, spared: 1 })];
+    const traffic = trafficOn('node01', { atMs, failedShare: 0.01, failures });
+    const { headline } = evaluateWorld(poll(withObservations(repaired, [traffic]), 64, []));
+    expect(headline.sentence).toBe(RECOVERING);
+  });
+
   it('a unit that stops is a new cause at once', () => {
     const { causes, incident } = evaluateWorld(poll(repaired, 2, ['pooler'], pagesFail));
     expect(incident?.phase).toBe('open');

@@ -273,7 +273,7 @@ describe('the content of a log', () => {
       },
     ]);
     runCommands(store, 'logs-level', 'logs-level', 'logs-level');
-    runCommands(store, 'logs-pager');
+    runCommands(store, 'pager');
     expect(effects.at(-1)).toEqual({
       kind: 'page',
       title: 'chainfire',

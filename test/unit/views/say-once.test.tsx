@@ -17,6 +17,7 @@ import { formatClock } from '../../../src/model/text/durations.ts';
 import type { PeerWait } from '../../../src/model/traffic.ts';
 import { press } from '../../../src/state/keys/resolve.ts';
 import { paneTabsOf } from '../../../src/state/pane/tabs.ts';
+import { withHeaderHistory } from '../../../src/state/progress-banner.ts';
 import { shownHealthIn, shownHealthOf } from '../../../src/state/shown-health.ts';
 import type { AppState } from '../../../src/state/state.ts';
 import { createStoreFrom, initialState } from '../../../src/state/store.ts';
@@ -28,7 +29,7 @@ import { mount, textOf } from '../../helpers/mount.tsx';
 import { sampleStore } from '../../helpers/sample-cluster.ts';
 import { healthySite, pagesFail, pollSite } from '../diagnose/site-course.ts';
 import { evaluateSiteWith, requestFailure, trafficOn } from '../diagnose/web-site.ts';
-import { evaluateWorld, START_MS } from '../diagnose/world.ts';
+import { type CheckResponder, evaluateWorld, START_MS, unhealthyResponse } from '../diagnose/world.ts';
 
 const stateOf = (cluster: Cluster): AppState => {
   const { topology, inventory, options, facts, atMs: nowMs } = cluster;
@@ -216,6 +217,25 @@ describe('the header', () => {
     expect(textOf(<Header rows={2} />, stateOf(cluster))).toMatch(
       /Checking 2 nodes … +waiting for the first lines of the logs/u,
     );
+  });
+
+  it('is not contradicted by a red row for a service that only waits for the recovery', () => {
+    const pagesAnswerErrors: CheckResponder = ({ service }, atMs) =>
+      service === 'web' ? unhealthyResponse(atMs, {}, 500) : undefined;
+    const outage = pollSite(healthySite, 60, ['database'], pagesAnswerErrors);
+    const cluster = evaluateWorld(pollSite(outage, 6, [], pagesAnswerErrors));
+    expect([cluster.incident?.phase, cluster.services.get('web')?.verdict]).toEqual(['recovering', 'down']);
+    expect(shownHealthIn(cluster).services.get('web')?.verdict).toBe('degraded');
+  });
+
+  it('forgets the incident from before the start once it has seen one itself', () => {
+    const earlierIncident = { fromMs: 0, toMs: 1000, sentence: 'It was down.' };
+    const earlierAfter = (cluster: Cluster) => {
+      const state = { ...stateOf(cluster), earlierIncident };
+      return withHeaderHistory(state, state).earlierIncident;
+    };
+    expect(earlierAfter(evaluateWorld(healthySite))).toBe(earlierIncident);
+    expect(earlierAfter(evaluateWorld(pollSite(healthySite, 10, ['database'])))).toBeUndefined();
   });
 
   it('marks a recovery as under way, and not as unknown', () => {

@@ -10,14 +10,14 @@ import { blindSpotListOf } from '../../derived.ts';
 import { withDialog } from '../../dialog.ts';
 import { canUnfold, foldSelectedRow, moveColumn, sortByNext } from '../../move.ts';
 import { selectNextProblem } from '../../next-problem.ts';
-import { replaceTop, withEffect, withTopView, withUi } from '../../outcome.ts';
+import { replaceTop, withEffect, withTerminalHandover, withTopView, withUi } from '../../outcome.ts';
 import { openNextTab, paneTabsOf } from '../../pane/tabs.ts';
 import { hasQuietHeader } from '../../progress-banner.ts';
-import { remotePageSubject, showRemotePage } from '../../remote-page.ts';
+import { remotePageSubject, remotePageText, showRemotePage } from '../../remote-page.ts';
 import { markableIds } from '../../resolve-target.ts';
 import { cancelDialog } from '../../rollouts.ts';
 import { nodeToWatch, selectedGroup, selectedRollout, selectedRow, selectedSubject } from '../../rows.ts';
-import { displayedData, frameOf, isOneHost } from '../../state.ts';
+import { type AppState, displayedData, frameOf, isOneHost } from '../../state.ts';
 import { openSelectedRow, resetSort, showView, toggleBootRow } from '../../view-stack.ts';
 import { commandWithTarget, type KeyRow, LIST_VIEWS } from '../binding.ts';
 
@@ -29,6 +29,11 @@ const UNIT_FILE = {
     showRemotePage(state, { kind: 'unit-file', ...place }),
   ),
 } as const;
+
+const pageContents = (state: AppState) => {
+  const text = remotePageText(state);
+  return text === undefined ? 'the page is empty' : { title: state.remotePage?.request.kind ?? '', text };
+};
 
 export const BROWSING_KEYS = [
   {
@@ -229,6 +234,30 @@ export const BROWSING_KEYS = [
     when: (state) => !isOneHost(state),
     ...commandWithTarget(remotePageSubject, (state, place) =>
       showRemotePage(state, { kind: 'differences', ...place }),
+    ),
+  },
+  {
+    chords: ['c'],
+    command: 'copy',
+    scopes: ['remote-page'],
+    title: 'copy',
+    help: 'Copy the output of a command, a unit file or the differences to the clipboard.',
+    footer: true,
+    ...commandWithTarget(pageContents, (state, { text }) => ({
+      state,
+      effects: [{ kind: 'copy', text }],
+      notice: 'Copied the page.',
+    })),
+  },
+  {
+    chords: [],
+    command: 'pager',
+    scopes: ['remote-page'],
+    title: 'pager',
+    help: 'Open the page in $PAGER, which can show wide tables without wrapping them (-S in less).',
+    footer: true,
+    ...commandWithTarget(pageContents, (state, page) =>
+      withTerminalHandover(state, { kind: 'page', ...page }),
     ),
   },
 ] as const satisfies readonly KeyRow[];

@@ -162,7 +162,7 @@ export const LOGS_KEYS = [
   }),
   logsKey({
     chords: [],
-    command: 'logs-pager',
+    command: 'pager',
     title: 'pager',
     help: 'Open the shown lines, uncut, in $PAGER.',
     footer: true,

@@ -110,6 +110,11 @@ describe('the command line parser', () => {
     expect(await parseError('node01', 'status')).toContain('the command status must come first');
   });
 
+  it('a word with which other tools run a command is not taken for a node', async () => {
+    for (const word of ['run', 'exec'])
+      expect(await parseError(word, 'node02', 'id')).toContain('press ! in the console');
+  });
+
   it('a misspelt command or flag is refused with the nearest match as a suggestion', async () => {
     expect(await parseError('--timeout', '5m', 'wiat')).toContain('unknown command "wiat"');
     expect(await parseError('statsu')).toContain('unknown command "statsu". Did you mean status?');
