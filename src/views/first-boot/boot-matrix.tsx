@@ -37,9 +37,9 @@ const namesOf = (entries: readonly BootEntry[]): readonly string[] => [
 ];
 
 /**
- * Returns alternative sets of columns, the widest first. The first names every unit. The second has a column for each
- * unit of the chain, where "iam-initial-setup" is headed "setup". In the third, steps share the column of the service
- * that they prepare. These two end with a column that counts the services outside the chain.
+ * Returns two alternative sets of columns. The first has a column for each unit of the chain, where "iam-initial-setup"
+ * is headed "setup". In the narrower second, steps share the column of the service that they prepare. Both end with a
+ * column that counts the services outside the chain.
  */
 const columnChoices = (state: AppState): readonly (readonly MatrixColumn[])[] => {
   const { steps, chain } = state.topology.firstBoot;
@@ -64,7 +64,6 @@ const columnChoices = (state: AppState): readonly (readonly MatrixColumn[])[] =>
   const unitColumns = chainNames.map((name) => ({ heading: headingOf(name), names: [name] }));
   const serviceColumns = [...byService].map(([service, names]) => ({ heading: headingOf(service), names }));
   return [
-    [...chainNames, ...otherNames].map((name) => ({ heading: name, names: [name] })),
     [...unitColumns, ...trailingColumns],
     [...serviceColumns, ...trailingColumns],
   ];

@@ -44,9 +44,9 @@ describe('a first boot', { tags: 'gate' }, () => {
     await lab('clear', 'node03');
     const operator = operatorHost();
     const session = await operator.open();
-    await session.until(pattern`${CAUSE_LABEL} +flaredb-cluster-join on node03 · fails?, exit 1`);
+    await session.until(pattern`fails?, exit 1[\s\S]*${CAUSE_LABEL} +flaredb-cluster-join on node03 · `);
     await session.press('5');
-    await session.until(/\d\d:\d\d:\d\d +flaredb-cluster-join: ERROR refused: no leader/);
+    await session.until(/\d\d:\d\d:\d\d +error flaredb-cluster-join: ERROR refused: no leader/);
 
     await session.press('n');
     await session.until((text) => underCursor(text) === step);
