@@ -5,7 +5,7 @@
 
 import { personOf } from '../act/audit/records.ts';
 import { currentOperator, openAudit, thisProcess } from '../act/audit-file/audit.ts';
-import { awaitsRequests, REQUESTS_WINDOW_MS } from '../act/outcome/requests.ts';
+import { awaitsRequests, nodesAwaitingRequests, REQUESTS_WINDOW_MS } from '../act/outcome/requests.ts';
 import { type UnresolvedWatch, watchUnresolved } from '../act/outcome/watch-unresolved.ts';
 import { balancerNodesFor } from '../act/plan/balancers.ts';
 import { nodesToCompare } from '../act/plan/unit-contents.ts';
@@ -222,18 +222,19 @@ export const createSession = ({
     await Promise.all(readings.map(({ done }) => done));
     inbox.flush();
   };
-  const readRequests = (): Promise<void> =>
+  const readRequests = (sinceMs: number): Promise<void> =>
     finishReadings(
-      [...facts().traffic].flatMap(([node, logs]) =>
-        logs.length === 0 ? [] : { node, done: tasks.collect(node, 'outcome') },
-      ),
+      [...nodesAwaitingRequests(cluster(), sinceMs)].map((node) => ({
+        node,
+        done: tasks.collect(node, 'outcome'),
+      })),
     );
   let cancelGateReading: CancelTimer | undefined;
   /** After each step, a rollout waits for the requests of one window, unless the step has read them itself. */
   const readRequestsForGate = ({ servesSinceMs = clock.now() }: Action): void => {
     cancelGateReading?.();
     cancelGateReading = clock.after(Math.max(0, servesSinceMs + REQUESTS_WINDOW_MS - clock.now()), () => {
-      if (awaitsRequests(cluster(), servesSinceMs, clock.now())) void readRequests();
+      if (awaitsRequests(cluster(), servesSinceMs, clock.now())) void readRequests(servesSinceMs);
     });
   };
   const refreshPlanFacts = (plans: readonly Plan[]): readonly NodeReading[] => {

@@ -13,6 +13,8 @@ import {
 import { pause } from '../../lib/pause.ts';
 import { isGoodOutcome } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import { isSshUp, membersOf } from '../../model/lookup.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import type { RunnerOptions } from '../run/runner-options.ts';
 import { ABANDONED, type ActionEnd } from './goal.ts';
@@ -31,6 +33,15 @@ export type RequestFailuresByService = ReadonlyMap<ServiceName, FailingRequests>
 
 export const requestFailuresByService = (cluster: Cluster): RequestFailuresByService =>
   new Map(failingRequests(cluster).map((failing) => [failing.service, failing]));
+
+/** The nodes of web servers whose access logs have not been read yet, so that nothing is known to compare a result with. */
+export const nodesWithUnreadRequests = (cluster: Cluster): ReadonlySet<NodeName> =>
+  new Set(
+    cluster.topology.services
+      .filter(({ proxySyntax }) => proxySyntax !== undefined)
+      .flatMap(({ name }) => membersOf(cluster, name).map(({ node }) => node))
+      .filter((node) => isSshUp(cluster, node) && !cluster.facts.traffic.has(node)),
+  );
 
 /**
  * Describes the first service whose requests have failed after `sinceMs`, and did not fail `before` or failed far less;
@@ -55,13 +66,11 @@ export const worsenedRequestsText = (
 };
 
 /**
- * Whether the access logs do not show yet how requests fare after a change that ended at `sinceMs`: they were not read
- * long enough after it, some requests have just begun to fail, or a failure has paused and may be over. The time
- * limit counts from `waitsSinceMs`.
+ * The nodes whose access logs do not show yet how requests fare after a change that ended at `sinceMs`: they were not
+ * read long enough after it, some requests have just begun to fail, or a failure has paused and may be over.
  */
-export const awaitsRequests = (cluster: Cluster, sinceMs: number, waitsSinceMs = sinceMs): boolean =>
-  cluster.atMs - waitsSinceMs < REQUESTS_WAIT_MS &&
-  instanceTraffic(cluster).some(({ atMs, perSecond, failures }) => {
+export const nodesAwaitingRequests = (cluster: Cluster, sinceMs: number): ReadonlySet<NodeName> => {
+  const awaited = instanceTraffic(cluster).filter(({ atMs, perSecond, failures }) => {
     const isUndecided = failures.some(({ novelty, lastMs }) => {
       if (novelty === 'suspected') return lastMs > sinceMs;
       // The first reading after the change may still count requests that failed during it.
@@ -70,6 +79,12 @@ export const awaitsRequests = (cluster: Cluster, sinceMs: number, waitsSinceMs =
     });
     return perSecond > 0 && (atMs < sinceMs + REQUESTS_WINDOW_MS || isUndecided);
   });
+  return new Set(awaited.map(({ instance }) => instance.node));
+};
+
+/** Whether there are `nodesAwaitingRequests`, and the time limit, which counts from `waitsSinceMs`, is not over. */
+export const awaitsRequests = (cluster: Cluster, sinceMs: number, waitsSinceMs = sinceMs): boolean =>
+  cluster.atMs - waitsSinceMs < REQUESTS_WAIT_MS && nodesAwaitingRequests(cluster, sinceMs).size > 0;
 
 /** Waits until the access logs show how requests fare after a change that ended at `endedMs`. Never rejects. */
 export const awaitAccessLogs = async (
@@ -86,8 +101,12 @@ export const awaitAccessLogs = async (
   onProgress('healthy, waiting for the access logs to show the result');
   const elapsedMs = Math.max(0, clock.now() - endedMs);
   await pause(Math.max(0, REQUESTS_WINDOW_MS - elapsedMs), signal);
-  if (isWaiting()) void readRequests?.();
-  while (isWaiting()) await pause(POLL_MS, signal);
+  // One reading does not show whether a few failures are over, and the next scheduled one may be ten seconds away.
+  while (isWaiting()) {
+    void readRequests?.(endedMs);
+    for (let waitedMs = 0; waitedMs < REQUESTS_WINDOW_MS && isWaiting(); waitedMs += POLL_MS)
+      await pause(POLL_MS, signal);
+  }
 };
 
 /**

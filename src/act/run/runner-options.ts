@@ -27,7 +27,7 @@ export type RunnerOptions = {
   /** Reads the state of the load balancers in front of the plan's units into the facts. Never rejects. */
   readonly readBalancers?: (plan: Plan, sudoInput?: string) => Promise<void>;
   /** Reads the access logs into the facts now, instead of at their next interval. Never rejects. */
-  readonly readRequests?: () => Promise<void>;
+  readonly readRequests?: (sinceMs: number) => Promise<void>;
   /**
    * Reads the ports, processes and logs of units, to compare them before and after a restart. If absent, only health
    * checks count.

@@ -2,6 +2,7 @@
  * Runs an action from the command line, with the same planning, safety checks, audit log and tracking as the console.
  */
 
+import { nodesWithUnreadRequests } from '../../act/outcome/requests.ts';
 import { chooseVerb } from '../../act/plan/choose-verb.ts';
 import { concurrentActionsSentence, riskSentence } from '../../act/plan/risk.ts';
 import type { App } from '../../app/app.ts';
@@ -44,6 +45,8 @@ type ActionRequest = NamedTargets &
 const DEBOUNCE_MS = 400;
 /** After this time the action is tried without knowing the account's rights, or the node's process stats. */
 const OPTIONAL_FACT_TIMEOUT_MS = 10_000;
+/** After this time the action is tried without a first reading of the access logs. */
+const ACCESS_LOGS_TIMEOUT_MS = 5000;
 /** More nodes than this are counted instead of named. */
 const MAX_NAMES = 3;
 
@@ -103,6 +106,9 @@ const waitForPlanData = async (
     .map(({ node }) => node);
   if (peers.length > 0)
     await untilState(store, hasFact('processStats', peers), OPTIONAL_FACT_TIMEOUT_MS, context);
+  // The requests after the action are compared with those before it.
+  const areRequestsKnown = ({ cluster }: AppState): boolean => nodesWithUnreadRequests(cluster).size === 0;
+  await untilState(store, areRequestsKnown, ACCESS_LOGS_TIMEOUT_MS, context);
   // A second poll is needed to show whether a replica keeps up with a busy primary.
   const isReplicaLagKnown = ({ cluster }: AppState): boolean =>
     ![...cluster.instances.values()].some(({ replica }) => isLagUndecided(replica));

@@ -9,6 +9,7 @@ import {
   awaitAccessLogs,
   awaitsRequests,
   createRequestVerifier,
+  nodesWithUnreadRequests,
   requestFailuresByService,
   worsenedRequestsText,
 } from '../../../src/act/outcome/requests.ts';
@@ -188,6 +189,14 @@ describe('after an action', () => {
     },
   );
 
+  it('a plan waits for the access logs that have not been read yet', () => {
+    const cluster = evaluateSiteWith([trafficOn('node02', {})]);
+    expect([...nodesWithUnreadRequests(cluster)]).toEqual([]);
+    const services = cluster.topology.services.map((one) => ({ ...one, proxySyntax: 'nginx' as const }));
+    const withWebServers = { ...cluster, topology: { ...cluster.topology, services } };
+    expect([...nodesWithUnreadRequests(withWebServers)]).toEqual(['node01']);
+  });
+
   it('an action asks for the access logs as soon as they can show its result', async () => {
     vi.useFakeTimers({ now: START_MS + 60_000 });
     onTestFinished(() => void vi.useRealTimers());
@@ -202,6 +211,23 @@ describe('after an action', () => {
     await vi.runAllTimersAsync();
     await waited;
     expect(Date.now() - endedMs).toBe(2500);
+  });
+
+  it('an action asks for the access logs again if one reading does not show its result', async () => {
+    vi.useFakeTimers({ now: START_MS + 60_000 });
+    onTestFinished(() => void vi.useRealTimers());
+    const readAt = (atMs: number) => ({ ...evaluateSiteWith([trafficOn('node02', { atMs })]), atMs });
+    let cluster = readAt(Date.now());
+    const endedMs = Date.now();
+    const readingTimes: number[] = [];
+    const readRequests = async () => {
+      if (readingTimes.push(Date.now() - endedMs) === 2) cluster = readAt(Date.now());
+    };
+    const options = { cluster: () => cluster, clock: systemClock, readRequests };
+    const waited = awaitAccessLogs(options, endedMs, new AbortController().signal, () => {});
+    await vi.runAllTimersAsync();
+    await waited;
+    expect(readingTimes).toEqual([2500, 5000]);
   });
 
   it('the requests while a unit proves that it stays healthy count for its result', async () => {
