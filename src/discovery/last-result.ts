@@ -10,13 +10,14 @@ import { join } from 'node:path';
 import { deserialize, serialize } from 'node:v8';
 import { type Environment, statePath } from '../config/paths.ts';
 import { ONLY_SELF_AND_ROOT, readSafeText, saveState } from '../config/safe-file.ts';
+import { readServiceHistory } from '../config/service-history.ts';
 import { allSoftware, knownSoftware } from '../config/topology/known-software.ts';
 import type { Config } from '../config/types.ts';
 import type { Clock } from '../lib/clock.ts';
 import { SHORT_BYTES, tryRead } from '../lib/try-read.ts';
 import { pick } from '../model/collections.ts';
 import { DOCKER_UNITS } from '../model/containers.ts';
-import type { NodeName } from '../model/inventory.ts';
+import { type InstanceId, instanceId, type NodeName } from '../model/inventory.ts';
 import { isJsonObject, parseJson } from '../model/json.ts';
 import { type NodeShell, shellOn } from '../observe/collect/shell.ts';
 import { parseSocketTable } from '../observe/sockets/sockets.ts';
@@ -40,6 +41,8 @@ declare const PLASMATOP_VERSION: string | undefined;
 const MAX_AGE_MS = { 'health-only': 24 * 3_600_000, any: 300_000 };
 /** A node that answers this much later than another may be lost, and must not delay discovery, ms. */
 const OTHER_NODES_MS = 1500;
+/** Raise this if `Saved` changes, because all builds between two releases have the same version. */
+const FORMAT = 2;
 const MAX_KIB = 16 * 1024;
 /** The timeout of a command, including the login. A node that is slower goes through discovery. */
 const TIMEOUT_MS = 5000;
@@ -62,7 +65,12 @@ type SavedNode = {
   readonly contents: string;
 };
 
-type Saved = DiscoveredTopology & { readonly savedMs: number; readonly fingerprints: readonly SavedNode[] };
+type Saved = DiscoveredTopology & {
+  readonly savedMs: number;
+  readonly fingerprints: readonly SavedNode[];
+  /** The result of `expectedInstances` at that time. */
+  readonly expected: ReadonlySet<InstanceId>;
+};
 
 type Context = Environment & { readonly clock: Clock };
 type Nodes = { readonly connections: SshPool | undefined; readonly signal: AbortSignal };
@@ -79,11 +87,20 @@ const fileOf = (environment: Environment, clusterId = ''): string =>
 const sealOf = (data: string, config: Config): string =>
   digestOf([
     data,
+    FORMAT,
     config.inventory.nodes.map((node) => pick(node, 'name', 'address', 'ssh', 'sshOptions', 'via')),
     pick(config, 'ignoredUnits', 'tls', 'credentials', 'ssh'),
     allSoftware(),
     typeof PLASMATOP_VERSION === 'string' && PLASMATOP_VERSION,
   ]);
+
+/** The instances that discovery keeps even if it does not find them, until a poll has seen that they were retired. */
+const expectedInstances = (config: Config): ReadonlySet<InstanceId> =>
+  new Set(
+    readServiceHistory(config).flatMap(({ name, lastRuns = [] }) =>
+      lastRuns.map(({ node }) => instanceId(name, node)),
+    ),
+  );
 
 const writeSaved = (config: Config, environment: Environment, saved: Saved): void => {
   const data = serialize(saved).toString('base64');
@@ -150,21 +167,25 @@ const areNodesUnchanged = async (
   return all.kind === 'value' && !all.value.includes(false);
 };
 
+/** `isRecent`: the result is recent enough to explain a fault. */
+type RecalledDiscovery = { readonly discovered: DiscoveredTopology; readonly isRecent: boolean };
+
 /**
- * Resolves with the result of the last discovery; with undefined if it is missing, invalid, too old for its `use`, or if
- * the settings or the nodes have changed since. Never rejects.
+ * Resolves with the result of the last discovery. Undefined if it is missing, invalid or too old for its `use`, if the
+ * settings or the nodes have changed since, or if a service was retired. Never rejects.
  */
 export const recallDiscovery = async (
   config: Config,
   context: Context,
   nodes: Nodes,
   use: keyof typeof MAX_AGE_MS,
-): Promise<DiscoveredTopology | undefined> => {
+): Promise<RecalledDiscovery | undefined> => {
   const saved = readSaved(config, context);
   const ageMs = context.clock.now() - (saved?.savedMs ?? 0);
   if (saved === undefined || ageMs < 0 || ageMs > MAX_AGE_MS[use]) return undefined;
-  const isCurrent = await areNodesUnchanged(nodes, saved.fingerprints, context.clock);
-  return isCurrent ? pick(saved, 'topology', 'nodes') : undefined;
+  if (!saved.expected.isSubsetOf(expectedInstances(config))) return undefined;
+  if (!(await areNodesUnchanged(nodes, saved.fingerprints, context.clock))) return undefined;
+  return { discovered: pick(saved, 'topology', 'nodes'), isRecent: ageMs <= MAX_AGE_MS.any };
 };
 
 /** Begins to take the fingerprints, which must not be newer than what discovery reads. */
@@ -191,9 +212,10 @@ export const prepareToSave = (config: Config, context: Context, nodes: Nodes) =>
   return {
     canSave: async (result: DiscoveryResult) => (await fingerprintsOf(result)) !== undefined,
     save: async (result: DiscoveryResult, discovered: DiscoveredTopology): Promise<void> => {
+      const expected = expectedInstances(config);
       const fingerprints = await fingerprintsOf(result);
       if (fingerprints !== undefined)
-        writeSaved(config, context, { ...discovered, savedMs: context.clock.now(), fingerprints });
+        writeSaved(config, context, { ...discovered, savedMs: context.clock.now(), fingerprints, expected });
     },
   };
 };

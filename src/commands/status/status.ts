@@ -32,8 +32,8 @@ const pollIfHealthy = async (
 
 /**
  * Discovers and polls nodes that have no topology. Dependencies take longest to discover and matter only during a
- * fault, so an early poll runs without them, or with those of the last run. Its result is used only if the cluster is
- * healthy.
+ * fault, so an early poll runs without them, or with those of an old run. Its result is used only if the cluster is
+ * healthy. A recent result needs no early poll.
  */
 const discoverAndPoll = async (
   fileConfig: Config,
@@ -47,7 +47,8 @@ const discoverAndPoll = async (
     // The checks load while ssh logs in.
     import('../../observe/checks/prober.ts'),
   ]);
-  const knownCluster = known && (await pollIfHealthy(known, context, poll));
+  if (known?.isRecent) return poll(readConfig(context, known.discovered));
+  const knownCluster = known && (await pollIfHealthy(known.discovered, context, poll));
   if (knownCluster) return knownCluster;
   const { discoverQuickly } = await import('../discover/find-services.ts');
   let earlyPoll: Promise<Cluster | undefined> | undefined;

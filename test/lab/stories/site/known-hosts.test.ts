@@ -47,3 +47,12 @@ it('an action on known hosts logs in to each of them once, and skips discovery',
   expect(hasDiscovered).toBe(false);
   expect(log.split('\n').filter((line) => /\bssh\b.*node01.*state\W+up\b/u.test(line))).toHaveLength(1);
 });
+
+it('status explains a fault with the recent discovery if the units and ports have not changed', async () => {
+  const { run, untilKnown } = operator();
+  await untilKnown();
+  await sh('node03', 'pkill -STOP -x redis-server');
+  const { stdout, hasDiscovered } = await run('status');
+  expect(stdout).toMatch(/^cluster: .*Redis.* node03/mu);
+  expect(hasDiscovered).toBe(false);
+});
