@@ -173,7 +173,7 @@ testSampleScenes([
     situation: 'quorum-lost',
     keys: [...DOWN_TO_NODE02, ':', 'chain n2'],
     theme: ASCII,
-    shows: ['*restart [chain]fire on [n]ode0[2]'],
+    shows: ['*[chain]fire on [n]ode0[2]'],
   },
   {
     name: 'palette-read-only',

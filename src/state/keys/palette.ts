@@ -211,6 +211,14 @@ const weightOf = ({ choice }: PaletteEntry): number => {
 const startsInsideVerb = ({ item: { verb = '' }, positions: [first = 0] }: PaletteHit): boolean =>
   first > 0 && first < verb.length && !' -'.includes(verb[first - 1] ?? '');
 
+/** True if only the target of a command matches, as in "restart iam on node02" for "iam node02". The place is meant. */
+const matchesOnlyTarget = (
+  { item: { choice, text }, positions: [first = 0] }: PaletteHit,
+  placeTexts: ReadonlySet<string>,
+): boolean =>
+  choice.kind === 'command' &&
+  [...text.slice(0, first).matchAll(/ /gu)].some(({ index }) => placeTexts.has(text.slice(index + 1)));
+
 /** "@03:10" goes to that time of a recording. */
 const timeHits = (state: AppState, text: string): readonly PaletteHit[] => {
   const ofDayMs = text.startsWith('@') ? parseClock(text.slice(1)) : undefined;
@@ -236,17 +244,20 @@ export const paletteHits = oncePerState((state): readonly PaletteHit[] => {
     entry.available() === true ? 'enabled' : 'disabled',
   );
   // A disabled entry still comes first if it matches better: Enter must explain it, not run another entry.
-  const mainEntries = [...enabled, ...placeEntries(withoutPalette), ...disabled];
+  const places = placeEntries(withoutPalette);
+  const mainEntries = [...enabled, ...places, ...disabled];
   // Without a search text, the list would contain every command for every target.
   const otherTargets = isSearching ? otherTargetEntries(withoutPalette) : [];
   const mainIds = new Set(mainEntries.map(({ id }) => id));
   const entries = [...mainEntries, ...otherTargets.filter(({ id }) => !mainIds.has(id))];
-  return [
-    ...timeHits(state, palette.text.trim()),
-    ...fuzzySearch(palette.text, entries, ({ text }) => text, weightOf).filter(
-      (hit) => !startsInsideVerb(hit),
-    ),
-  ];
+  const hits = fuzzySearch(palette.text, entries, ({ text }) => text, weightOf).filter(
+    (hit) => !startsInsideVerb(hit),
+  );
+  const placeTexts = new Set(places.map(({ text }) => text));
+  const { intended = [], incidental = [] } = Object.groupBy(hits, (hit) =>
+    matchesOnlyTarget(hit, placeTexts) ? 'incidental' : 'intended',
+  );
+  return [...timeHits(state, palette.text.trim()), ...intended, ...incidental];
 });
 
 /** Index of the selected entry: the first until the cursor moves. */

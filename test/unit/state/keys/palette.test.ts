@@ -213,6 +213,13 @@ describe('the command palette', () => {
     expect(isOpen(store)).toBe(false);
   });
 
+  it('a query without a verb goes to the place, even if a command for the selected row names it', () => {
+    const { store } = openPalette('healthy', SELECT_NODE02);
+    typeText(store, 'chainfire node02');
+    expect(entryTexts(store)[0]).toBe('chainfire on node02');
+    expect(entryTexts(store)).toContain('restart chainfire on node02');
+  });
+
   it('the palette keeps its entries in the same order while time passes', () => {
     const { store } = openPalette('quorum-lost', SELECT_NODE02);
     typeText(store, 'node');
