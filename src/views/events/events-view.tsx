@@ -23,13 +23,20 @@ import { Cell, Label, Paragraph } from '../parts/text.tsx';
 /** Fits "lightningstor@node03". */
 const SUBJECT_MIN_COLUMNS = 20;
 
+const VERB_COLUMNS = 10;
+
+/** The command of an action, if it is too long for its column, as a typed command line is. It then precedes the result. */
+const longCommandOf = (event: ClusterEvent): string | undefined =>
+  isOperatorActionEvent(event) && event.action.verb.length > VERB_COLUMNS ? event.action.verb : undefined;
+
 /** An event after the shown moment of the past has a negative age, which is written with a plus sign. */
 const ageText = (ageMs: number): string => (ageMs < 0 ? `+${formatAge(-ageMs)}` : formatAge(ageMs));
 
 /** The new verdict, and the old one if it differs. If they are equal, only the reason has changed. */
 const Change = ({ event }: { readonly event: ClusterEvent }) => {
   const { into, arrow } = useTheme().symbols;
-  if (isOperatorActionEvent(event)) return <Label tone="key">{`${into} ${event.action.verb}`}</Label>;
+  if (isOperatorActionEvent(event))
+    return <Label tone="key">{`${into} ${longCommandOf(event) ? 'run' : event.action.verb}`}</Label>;
   if (isQueued(event)) return <Label tone="faint">{`${into} ${event.job.type}`}</Label>;
   if (isChange(event)) return <Label tone="key">{`${into} ${event.change.label}`}</Label>;
   const { to } = event;
@@ -69,7 +76,7 @@ const useEventColumns = (): Columns<ClusterEvent> => {
     {
       title: 'WHY',
       tone: (event) => (isOperatorActionEvent(event) ? event.to : undefined),
-      cell: ({ reason }) => reason,
+      cell: (event) => [longCommandOf(event), event.reason].filter(Boolean).join(': '),
     },
   ];
 };

@@ -35,6 +35,16 @@ it('the events view sorts file changes among the faults, and names a node with a
   expect(text).toMatch(/blocked[\s\S]*node01, node02 +› file +\/etc\/iam\/iam\.toml[\s\S]*down/u);
 });
 
+it('the events view shows a long command in full, before its result', () => {
+  const state = sampleStore('quorum-lost').getState();
+  const verb = '`docker restart search`';
+  const end = { atMs: state.nowMs, outcome: 'done', detail: 'done' };
+  const action = { id: '1', atMs: state.nowMs, operator: 'alice', targets: ['node03'], end };
+  const manualActions = [{ ...action, verb, description: `${verb} node03` }];
+  const text = textOf(<EventsView />, { ...state, manualActions });
+  expect(text).toMatch(/node03 +› run +`docker restart search`: do/u);
+});
+
 it('the list of recent changes omits the initial check results', () => {
   expect(recentChangesOf(sampleStore('healthy').getState())).toEqual([]);
 });
