@@ -101,7 +101,8 @@ export const etcEntriesOfUnit = (
   const entries = etcEntries.filter((path) =>
     names.includes(path.slice('/etc/'.length).split('.', 1)[0] ?? ''),
   );
-  return [...new Set(entries)].slice(0, PATHS_MAX);
+  // cron reads its jobs in /etc/cron.d and the like by itself, so a new one needs no restart.
+  return [...new Set(entries)].filter((path) => !path.startsWith('/etc/cron.')).slice(0, PATHS_MAX);
 };
 
 /** Whether the path is a backup or temporary copy, as editors and package managers leave them. No program reads it. */
