@@ -226,7 +226,12 @@ const searchNode = async (
       line: { ...entry.line, unit: sanitiseLine(entry.line.unit, NAME_CHARS) },
     }),
   );
-  const entries = [...journalEntries, ...(fileResult?.entries ?? []), ...containerResult.entries];
+  // Each source must be newest first, so that the lines of one second keep their order.
+  const entries = [
+    ...journalEntries,
+    ...(fileResult?.entries.toReversed() ?? []),
+    ...containerResult.entries,
+  ];
   if (entries.length > journalEntries.length) entries.sort((a, b) => b.atUs - a.atUs);
   const batch = { node, entries: entries.slice(0, search.lines).toReversed(), shed: 0 };
   const isTruncated =
