@@ -8,6 +8,7 @@ import type { ProcessSession } from '../test/e2e/driver.ts';
 import {
   type Command,
   healthyOn,
+  inTurn,
   measureBuilds,
   type Setting,
   SIZE,
@@ -66,39 +67,43 @@ const measureConsole = (site: Lab, build: Command, { windowMs }: Setting) =>
   });
 
 const secondsToCause = (site: Lab, build: Command): Promise<number> =>
-  withStoppedDatabase(site, () =>
-    withBusyLoops(() =>
-      openConsole(site, build, async (session, sinceMs) => {
-        await session.until(STOPPED_DATABASE, 2 * SETTLE_MS);
-        return sinceMs() / 1000;
-      }),
-    ),
-  );
+  openConsole(site, build, async (session, sinceMs) => {
+    await session.until(STOPPED_DATABASE, 2 * SETTLE_MS);
+    return sinceMs() / 1000;
+  });
 
 /** Runs a command of the build with this state folder, and resolves with its seconds. Rejects if it does not succeed. */
 const secondsOf = async (site: Lab, build: Command, home: string, ...args: readonly string[]) =>
   (await timed(() => run(site.onJumpHost(...build, ...NAMES, ...args), envOf(home)))) / 1000;
 
-/**
- * Measures the start and `status`, which change nothing on the site. The builds take turns on one site, because the
- * speed of a shared machine drifts. The first round fills the caches, and is not counted.
- */
-const measureInTurns = async (site: Lab, { builds, rounds }: Setting) => {
-  const turns = builds.map((build) => ({
-    build,
-    home: site.newHome(),
-    samples: [] as (readonly number[])[],
-  }));
-  for (let round = 0; round <= rounds(3); round += 1) {
-    const figures = await measureBuilds(builds, async (build) => {
-      const { home = '' } = turns.find((turn) => turn.build === build) ?? {};
-      return [...(await measureStart(site, build)), await secondsOf(site, build, home, 'status')];
-    });
-    if (round > 0) for (const [at, { samples }] of turns.entries()) samples.push(figures[at] ?? []);
-  }
-  return turns.map(({ samples }) =>
-    [0, 1, 2].map((at) => median(samples.map((one) => one[at] ?? Number.NaN))),
+/** The medians of each build's figures. The builds take turns, because the speed of a shared machine drifts. */
+const mediansInTurns = async (
+  { builds, rounds }: Setting,
+  measure: (build: Command) => Promise<readonly number[]>,
+): Promise<readonly (readonly number[])[]> => {
+  const results = await inTurn(Array.from({ length: rounds(3) }), () => measureBuilds(builds, measure));
+  const figureCount = results[0]?.[0]?.length ?? 0;
+  return builds.map((_, build) =>
+    Array.from({ length: figureCount }, (__, at) =>
+      median(results.map((round) => round[build]?.[at] ?? Number.NaN)),
+    ),
   );
+};
+
+/** Measures what the builds can share one site for: the start and `status`, and then the start during an outage. */
+const measureStarts = async (site: Lab, setting: Setting) => {
+  const homes = new Map(setting.builds.map((build) => [build, site.newHome()]));
+  const measureHealthy = async (build: Command) => [
+    ...(await measureStart(site, build)),
+    await secondsOf(site, build, homes.get(build) ?? '', 'status'),
+  ];
+  // This round fills the caches.
+  await measureBuilds(setting.builds, measureHealthy);
+  const healthy = await mediansInTurns(setting, measureHealthy);
+  const busy = await withStoppedDatabase(site, () =>
+    withBusyLoops(() => mediansInTurns(setting, async (build) => [await secondsToCause(site, build)])),
+  );
+  return [healthy, busy];
 };
 
 /** The outages come last, because the site needs minutes to recover from each. */
@@ -106,16 +111,16 @@ const measureDisturbed = async (site: Lab, build: Command, setting: Setting) => 
   const home = site.newHome();
   await secondsOf(site, build, home, 'status');
   const rolling = await secondsOf(site, build, home, ...ROLLING_RESTART);
-  return [...(await measureConsole(site, build, setting)), await secondsToCause(site, build), rolling];
+  return [...(await measureConsole(site, build, setting)), rolling];
 };
 
 export const measureSite = async (setting: Setting): Promise<readonly Figure[]> => {
-  const quiet = await withLab('site', 'b1', (site) => measureInTurns(site, setting));
+  const starts = await withLab('site', 'b1', (site) => measureStarts(site, setting));
   // Each build gets a site of its own, because the outages and restarts of one would be in the logs of the next.
   const disturbed = await measureBuilds(setting.builds, (build) =>
     withLab('site', 'b1', (site) => measureDisturbed(site, build, setting)),
   );
-  return [quiet, disturbed].flatMap((figures) =>
+  return [...starts, disturbed].flatMap((figures) =>
     (figures[0] ?? []).map((_, at) => ({ values: figures.map((all) => all[at] ?? Number.NaN) })),
   );
 };
