@@ -63,11 +63,11 @@ it('repeated discoveries by one operator add no 404s or failed logins to server 
   // Each of these operators has no saved state. Together they log errors often and long enough for a warning.
   for (let run = 0; run < 8; run += 1) await expectHealthy(operatorWithoutConfig());
   expect(await probeErrorCounts()).toEqual({ protocolErrors: 0, failedLogins: 9, missingPages: 9 * 20 });
-  expect(screen.text()).not.toContain('logs new errors');
+  expect(screen.text()).not.toMatch(/logs new errors|rejects every request/u);
 
   // The same error counts if the requests are those of a real client.
   const client =
     'while sleep 1; do python3 -c "import urllib.request as r; r.urlopen(\'http://127.0.0.1:8095/logo.png\')"; done';
   await onHost('node03', 'systemd-run', '-p', 'StandardError=null', 'sh', '-c', client);
-  await screen.until(/handbook logs new errors on node03/);
+  await screen.until(/handbook rejects every request on node03.*code 404, message File not found/su);
 });

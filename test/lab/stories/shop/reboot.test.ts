@@ -77,7 +77,11 @@ it('the reboot confirmation warns of each service that may not start again', asy
     /nginx on node01 may not come back after the reboot: it is disabled/u,
     /nginx on node02 may not come back after the reboot: it is disabled/u,
     /etcd on node01 may not come back after the reboot: it is enabled only until then/u,
-    /Type "\S+" to continue/u,
+    /haproxy on node01 may not come back after the reboot: its configuration has an error/u,
   ];
-  await expect.poll(() => warnings.filter((warning) => !warning.test(unwrapText(screen.text())))).toEqual([]);
+  await screen.until((text) => warnings.every((warning) => warning.test(unwrapText(text))));
+  // A warning that comes after the dialog was ready must be acknowledged first.
+  await expect
+    .poll(() => (screen.text().includes('The plan has changed') ? screen.press('enter') : screen.text()))
+    .toMatch(/Type "\S+" to continue/u);
 });

@@ -51,23 +51,21 @@ it('an operator can do routine tasks in one console: inspect units, reload nginx
   await addDropIn('node02', 'nginx', '[Service]\nNice=5');
   await expectUnitFileComparison(/has 2 versions across both nodes: node01 \| node02[\s\S]*\+ ?Nice=5/);
 
-  const reload = async (expectedResult: RegExp): Promise<void> => {
-    await runFromPalette('reload nginx');
-    await screen.until(/Reload nginx on 2 nodes/);
-    await confirmDialog(screen);
-    await screen.until(expectedResult);
-  };
   const pidsBefore = await workerPids();
-  await reload(/2 of 2 done in/);
+  await runFromPalette('reload nginx');
+  await screen.until(/Reload nginx on 2 nodes/);
+  await confirmDialog(screen);
+  await screen.until(/2 of 2 done in/);
   const pidsAfter = await workerPids();
   expect(pidsAfter.filter((pid, index) => pid === pidsBefore[index])).toEqual([]);
   await sh('node01', `echo nonsense >${BROKEN_CONFIG}`);
-  await reload(/stopped after a failure[\s\S]*node01:\s+exit\s+1[\s\S]*not\s+started\s+node02/);
+  await runFromPalette('reload nginx');
+  await screen.until(/Refused: the configuration of nginx on node01 has an error.*broken\.conf:2/su);
+  await screen.press('esc');
   const outcomes = () => operator.audit().filter(({ phase }) => phase === 'outcome');
   await expect.poll(outcomes).toMatchObject([
     { verb: 'reload', outcome: 'succeeded' },
     { verb: 'reload', outcome: 'succeeded' },
-    { verb: 'reload', target: 'nginx@node01', outcome: 'failed' },
   ]);
   expect(await workerPids()).toEqual(pidsAfter);
 

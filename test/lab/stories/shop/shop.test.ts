@@ -321,7 +321,7 @@ describe('the console on a cluster without a topology file', () => {
     await session.until((text) => healthyHeadline.test(text) && showsDependencyOrder(text));
     await reload('s/port 8008/port 8009/');
     await session.until(
-      pattern`HAProxy fails on (?:all 2|both) nodes: no server for postgresql[\s\S]*${CAUSE_LABEL} +haproxy`,
+      /HAProxy fails on both nodes: no server for postgresql.*change +haproxy\.cfg changed/su,
     );
     expect(session.text()).toMatch(/▸ patroni +● ok, primary/);
     await reload('s/port 8009/port 8008/');

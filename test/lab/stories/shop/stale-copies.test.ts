@@ -130,9 +130,8 @@ it('requires the typed name to start the former primary after a replica took ove
   await onHost(leader, 'systemctl', 'stop', PATRONI);
   await session.until(/patroni .*2 of 3/iu);
   await session.press(...paletteKeys(`start patroni ${leader}`));
-  expect(unwrapText(await session.until(/Type "patroni"/u))).toContain(
-    `without the latest writes of ${leader}`,
-  );
+  const hazard = `without the latest writes of ${leader}`;
+  await session.until((text) => unwrapText(text).includes(hazard) && text.includes('Type "patroni"'));
 });
 
 it('does not start a Redis primary that would empty its replica', async () => {

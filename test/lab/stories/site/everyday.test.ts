@@ -45,8 +45,10 @@ it('shows versions, and finds what needs a restart, a reload or a reboot after a
   await session.press('r');
   // No instance has started with the new program yet, so the restart needs the name.
   await session.until(/Type "php8\.2-fpm" to continue.*after the name/su);
-  // A confirmation covers only the hazards that it has shown, so the files of both nodes must have been read.
-  await session.until(/newer than the running process on node01, node02/u);
+  // Each new warning clears the typed name, so the files of both nodes and the load balancer must have been read.
+  await session.until(
+    /test passes on node01, node02.*cannot drain.*newer than the running process on node01, node02/su,
+  );
   await pressAndConfirm(session, 'php8.2-fpm', 'php8.2-fpm on 2 nodes');
   await session.until(/No row matches.*2 of 2 done/su);
 });
