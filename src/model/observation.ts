@@ -259,6 +259,8 @@ export const snapshotSchema = z.object({
   /** When the last job of the boot ended, on the node's monotonic clock, ms; absent until then. */
   bootFinishedMs: optionalNumber,
   units: z.array(unitSchema),
+  /** When the query began whose answer the containers in `units` show, by our clock. A snapshot may repeat an answer. */
+  dockerAskedMs: optionalNumber,
   usage: z.array(unitUsageSchema).optional(),
   /** The queue of systemd's jobs; undefined if systemd did not report it. */
   jobs: z.array(queuedJobSchema).optional(),

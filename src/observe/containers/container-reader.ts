@@ -23,7 +23,7 @@ const CALM_INTERVAL_MS = { perContainer: 200, max: 10_000 };
 /** A successor that has waited for longer is not about to replace its container, ms. */
 const SUCCESSOR_MS = 30_000;
 
-/** `failing` are a node's unhealthy units. `hasFailedCheck`: a check fails, although its container counts as healthy. */
+/** `failing` are a node's unhealthy units. `hasFailedCheck`: a check has failed, although its container counts as healthy. */
 type NodeHealth = { readonly failing: readonly UnitName[]; readonly hasFailedCheck: boolean };
 
 type Reading = Extract<DockerReading, { readonly kind: 'read' }>;
@@ -40,14 +40,19 @@ const containersByUnit = ({ containers }: Reading): ReadonlyMap<UnitName, Contai
 };
 
 /** Creates the reader for these containers of one node. */
-export const createContainerReader = (units: readonly UnitName[], clock: Pick<Clock, 'monotonic'>) => {
+export const createContainerReader = (
+  units: readonly UnitName[],
+  clock: Pick<Clock, 'now' | 'monotonic'>,
+) => {
   const withUsage = createUsageMeter();
   const acrossRedeployment = createRedeploymentFilter();
   const readUnserved = createUnservedReader();
   /** The containers that did not run at the last reading, and had no successor. */
   let lastDown = '';
   let bootMs = 0;
-  let last: { readonly atMs: number; readonly facts: readonly UnitFacts[] } | undefined;
+  let last:
+    | { readonly askedMs: number; readonly atMs: number; readonly facts: readonly UnitFacts[] }
+    | undefined;
 
   /** Reads the watched containers. If one has just gone down, or may have, all are read to find its successor. */
   const inspect = async (shell: NodeShell, isSuspicious: boolean): Promise<DockerReading> => {
@@ -94,16 +99,18 @@ export const createContainerReader = (units: readonly UnitName[], clock: Pick<Cl
     shell: NodeShell,
     { failing, hasFailedCheck }: NodeHealth,
   ): Promise<readonly UnitFacts[]> => {
+    const askedMs = clock.now();
     const reading = await inspect(shell, hasFailedCheck);
     const atMs = clock.monotonic();
     if (reading.kind === 'read')
       last = {
+        askedMs,
         atMs,
         facts: (await factsIn(shell, reading)).map((one) =>
           acrossRedeployment(one, atMs, failing.includes(one.unit)),
         ),
       };
-    if (reading.kind === 'stopped') last = { atMs, facts: units.map(containerWithoutDocker) };
+    if (reading.kind === 'stopped') last = { askedMs, atMs, facts: units.map(containerWithoutDocker) };
     return last !== undefined && atMs - last.atMs < KEEP_MS ? last.facts : units.map(unreadableUnit);
   };
 
@@ -125,6 +132,7 @@ export const createContainerReader = (units: readonly UnitName[], clock: Pick<Cl
     return {
       ...snapshot,
       units: [...snapshot.units, ...containers.units],
+      dockerAskedMs: last?.askedMs,
       ...(usage.length > 0 && { usage }),
     };
   };

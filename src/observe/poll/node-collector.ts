@@ -11,6 +11,7 @@ import { isContainer } from '../../model/containers.ts';
 import type { Focus } from '../../model/focus.ts';
 import type { Inventory, NodeName } from '../../model/inventory.ts';
 import type { LogObservation, NodeUnits } from '../../model/observation.ts';
+import { predatesFailure } from '../../model/replacement-gap.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { watchedUnits } from '../../model/topology/graph.ts';
 import { expandUnitPatterns, isUserUnit } from '../../model/topology/service-units.ts';
@@ -128,9 +129,11 @@ export const createNodeCollector = (
   /** Only Docker can tell whether such a failure is the gap of a redeployment. */
   const hasFailedContainerCheck = (): boolean => {
     const { facts, instances } = cluster() ?? {};
-    return [...(facts?.checks.values() ?? [])].some(({ target, failuresInRow }) => {
-      const instance =
-        failuresInRow > 0 && target.node === node.name ? instances?.get(target.instance) : undefined;
+    return [...(facts?.checks.values() ?? [])].some((check) => {
+      const { target, failuresInRow } = check;
+      const hasFailed =
+        target.node === node.name && (failuresInRow > 0 || predatesFailure(lastSnapshot, check));
+      const instance = hasFailed ? instances?.get(target.instance) : undefined;
       return instance?.verdict === 'ok' && instance.unit?.container !== undefined;
     });
   };

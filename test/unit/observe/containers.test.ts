@@ -130,6 +130,12 @@ it('explains a program that has failed before Docker has recorded its start', ()
   expect(headlineFor(crashing, 'exec /app/server: exec format error')).toContain('built for another CPU');
 });
 
+it('explains a program that has even ended before Docker has recorded its start', () => {
+  const finished = new Date(Date.parse(AT_ONCE.started) - 2).toISOString();
+  const exited = { ...AT_ONCE, finished, exitCode: 1, restarts: 1, policy: 'on-failure' };
+  expect(headlineFor(exited, 'exec /app/server: exec format error')).toContain('built for another CPU');
+});
+
 it('says that the loopback address is the container itself, unless it shares the network of its node', () => {
   const refusal = 'Error: connection to server at "localhost" (::1), port 5432 failed: Connection refused';
   expect(headlineFor({ ...AT_ONCE, exitCode: 1, network: 'bridge' }, refusal)).toContain(
@@ -232,13 +238,19 @@ describe('a redeployment', () => {
     ).toBe('down');
   });
 
-  it("does not take a snapshot from the time of the failed check for Docker's answer to it", () => {
+  it.each([
+    ['still fails', false],
+    ['passes again', true],
+  ])('waits for an answer of Docker that is newer than the failure of a check that %s', (_, hasRecovered) => {
     const unit = containerFacts(containerWith({}), 0, START_MS);
-    const failure = { kind: 'unreachable', detail: 'no route' } as const;
-    const last = { ok: false, atMs: START_MS, failure, phases: { totalMs: 3000 } } as const;
-    const check = { last, firstFailure: last, lastOk: last };
-    const isExcused = (afterMs: number) => mayBeReplacementGap(check, unit, { atMs: START_MS + afterMs });
-    expect([isExcused(3500), isExcused(4500)]).toEqual([true, false]);
+    const failure = { kind: 'timeout', detail: 'no answer' } as const;
+    const firstFailure = { ok: false, atMs: START_MS, failure, phases: { totalMs: 3000 } } as const;
+    const response = { kind: 'tcp' } as const;
+    const lastOk = { ok: true, atMs: START_MS + 3500, phases: { totalMs: 1 }, response } as const;
+    const check = { last: hasRecovered ? lastOk : firstFailure, firstFailure, lastOk };
+    const isExcused = (askedAfterMs: number) =>
+      mayBeReplacementGap(check, unit, { atMs: START_MS + 5000, dockerAskedMs: START_MS + askedAfterMs });
+    expect([isExcused(2500), isExcused(3500)]).toEqual([true, false]);
   });
 
   it('is shown as a start once the checks of the container fail', () => {
