@@ -209,9 +209,7 @@ export const discoverInBackground = (load: ConfigLoader, context: CommandContext
     // The snapshots from before the first result have no units.
     const hasSnapshots = ({ facts }: AppState) =>
       result.nodes.every(({ node }) => (facts.units.get(node)?.units.length ?? 0) > 0);
-    // A unit that is down is named from the snapshots alone. On a busy host, the probes would delay that by seconds.
-    const waitMs = awaitsFirstVerdict && !isSettled(result) ? VERDICT_WAIT_MS : SNAPSHOT_WAIT_MS;
-    await untilState(store, hasSnapshots, waitMs, context);
+    await untilState(store, hasSnapshots, SNAPSHOT_WAIT_MS, context);
     if (!awaitsFirstVerdict || hasUnprobedServices(result)) return;
     awaitsFirstVerdict = false;
     await untilState(
