@@ -62,10 +62,17 @@ it('an operator can do routine tasks in one console: inspect units, reload nginx
   await runFromPalette('reload nginx');
   await screen.until(/Refused: the configuration of nginx on node01 has an error.*broken\.conf:2/su);
   await screen.press('esc');
+  await onHost('node01', 'rm', BROKEN_CONFIG);
+  await addDropIn('node01', 'nginx', '[Service]\nExecReload=\nExecReload=/bin/false');
+  await runFromPalette('reload nginx');
+  await screen.until(/Reload nginx on 2 nodes/);
+  await confirmDialog(screen);
+  await screen.until(/stopped after a failure.*not\s+started\s+node02/su);
   const outcomes = () => operator.audit().filter(({ phase }) => phase === 'outcome');
   await expect.poll(outcomes).toMatchObject([
     { verb: 'reload', outcome: 'succeeded' },
     { verb: 'reload', outcome: 'succeeded' },
+    { verb: 'reload', target: 'nginx@node01', outcome: 'failed' },
   ]);
   expect(await workerPids()).toEqual(pidsAfter);
 
