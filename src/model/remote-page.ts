@@ -10,6 +10,8 @@ export type RemotePageKind = 'differences' | 'unit' | 'unit-file' | 'output';
 export type RemotePageLine = {
   readonly text: string;
   readonly as?: 'heading' | 'note' | 'added' | 'removed';
+  /** The line is part of a complete output that is the same on all nodes, and so can be saved without the others. */
+  readonly isData?: true;
 };
 
 export type RemotePageRequest = {

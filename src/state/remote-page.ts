@@ -29,11 +29,10 @@ export const showRemotePage = (state: AppState, request: RemotePageRequest): Out
 export const isRemotePageOpen = ({ remotePage, ui }: AppState, request: RemotePageRequest): boolean =>
   remotePage?.request === request && ui.stack.some(({ view }) => view === 'remote-page');
 
-/** The text of the open page. Output that is the same on all nodes has no heading, so that it can be saved as data. */
+/** The text of the open page; only its data, if it has any. */
 export const remotePageText = ({ remotePage }: AppState): string | undefined => {
   const lines = remotePage?.lines ?? [];
-  const isOneOutput =
-    remotePage?.request.kind === 'output' && lines.filter(({ as }) => as !== undefined).length === 1;
-  const shownLines = isOneOutput ? lines.filter(({ as }) => as === undefined) : lines;
+  const dataLines = lines.filter(({ isData }) => isData);
+  const shownLines = dataLines.length > 0 ? dataLines : lines;
   return shownLines.length === 0 ? undefined : shownLines.map(({ text }) => `${text}\n`).join('');
 };

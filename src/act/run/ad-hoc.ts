@@ -124,7 +124,7 @@ const runOnce = async (
   const finishOutput = followOutput(opened.command, clock, report);
   const end = await awaitEnd(opened.command, clock, options);
   const lastTail = finishOutput();
-  options.onOutput?.({ node, end: end.message, ...lastTail });
+  options.onOutput?.({ node, end: end.message, hasSucceeded: end.outcome === 'succeeded', ...lastTail });
   opened.command.close();
   return end;
 };

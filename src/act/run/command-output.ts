@@ -26,5 +26,6 @@ export const outputOf = (command: CustomCommand, node: string, result: RunResult
   const end = result.truncated
     ? `ended after ${OUTPUT_MAX_KIB} KiB of output`
     : customCommandExitText(command, result.exitCode, result.durationMs);
-  return { node, end, text: [clean(result.stdout), clean(result.stderr)].filter(Boolean).join('\n') };
+  const text = [clean(result.stdout), clean(result.stderr)].filter(Boolean).join('\n');
+  return { node, end, text, hasSucceeded: result.exitCode === 0 && !result.truncated };
 };

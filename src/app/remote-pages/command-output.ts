@@ -13,7 +13,7 @@ import { redact } from '../../model/text/redact.ts';
 import { sanitiseBlock } from '../../model/text/sanitise.ts';
 import { note } from './differences.ts';
 
-const OUTPUT_CHARS = 400;
+const OUTPUT_CHARS = 2000;
 /** Shared by the groups, so that a long output does not push the others off the page. */
 const PAGE_LINES = 450;
 /** The output of many nodes is drawn together. */
@@ -91,9 +91,14 @@ export const groupedOutput = (
   const linesPerGroup = Math.max(1, Math.floor(PAGE_LINES / groups.length) - 2);
   const liveRows = Math.floor((screenRows - TITLE_ROWS) / groups.length) - GROUP_FRAME_ROWS;
   const runningRank = ([first]: readonly CommandOutput[]): number => (first?.isRunning ? 0 : 1);
-  return groups
+  const lines = groups
     .toSorted((a, b) => runningRank(a) - runningRank(b) || b.length - a.length)
     .flatMap((group) => groupLines(group, linesPerGroup, liveRows));
+  const isOneWholeOutput =
+    groups.length === 1 &&
+    outputs.every(({ hasSucceeded }) => hasSucceeded) &&
+    lines.every(({ as }) => as !== 'note');
+  return isOneWholeOutput ? lines.map((line) => (line.as ? line : { ...line, isData: true })) : lines;
 };
 
 type OutputScreen = {

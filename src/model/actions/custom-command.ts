@@ -42,6 +42,8 @@ export type CommandOutput = {
   readonly end: string;
   readonly text: string;
   readonly isRunning?: boolean;
+  /** The command has run to its end, and has exited with 0. */
+  readonly hasSucceeded?: boolean;
   /** The beginning of the output was dropped. */
   readonly isTruncated?: boolean;
 };

@@ -25,7 +25,7 @@ const SUBJECT_MIN_COLUMNS = 20;
 
 const VERB_COLUMNS = 10;
 
-/** The command of an action, if it is too long for its column, as a typed command line is. It then precedes the result. */
+/** The verb of an action, if it is too long for its column, as a typed command line is. It then precedes the result. */
 const longCommandOf = (event: ClusterEvent): string | undefined =>
   isOperatorActionEvent(event) && event.action.verb.length > VERB_COLUMNS ? event.action.verb : undefined;
 

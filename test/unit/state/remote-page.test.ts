@@ -1,6 +1,9 @@
 /** Tests how the text of a page that was read from the nodes leaves the console. */
 
 import { expect, it } from 'vitest';
+import { groupedOutput } from '../../../src/app/remote-pages/command-output.ts';
+import { note } from '../../../src/app/remote-pages/differences.ts';
+import type { CommandOutput } from '../../../src/model/actions/custom-command.ts';
 import type { RemotePageLine } from '../../../src/model/remote-page.ts';
 import type { Effect } from '../../../src/state/effects.ts';
 import { withRemotePage } from '../../../src/state/remote-page.ts';
@@ -17,23 +20,26 @@ const effectsOf = (command: 'copy' | 'pager', lines: readonly RemotePageLine[]):
   return effects;
 };
 
-const heading = (text: string) => ({ text, as: 'heading' }) as const;
-const TABLE = [heading('node01 (1): exit 0'), { text: 'day,count' }, { text: 'Monday,7' }];
+const TABLE = { node: 'node01', end: 'exit 0', text: 'day,count\nMonday,7', hasSucceeded: true };
 
-it('the output of one node is copied and paged without its heading', () => {
+/** The page as the console builds it, with the command line first. */
+const pageOf = (...outputs: readonly CommandOutput[]) => [note('$ psql --csv'), ...groupedOutput(outputs)];
+
+it('an output that is the same on all nodes is copied and paged without the command and the heading', () => {
+  const page = pageOf(TABLE, { ...TABLE, node: 'node02' });
   const text = 'day,count\nMonday,7\n';
-  expect(effectsOf('copy', TABLE)).toEqual([{ kind: 'copy', text }]);
-  expect(effectsOf('pager', TABLE)).toMatchObject([{ kind: 'page', text }]);
+  expect(effectsOf('copy', page)).toEqual([{ kind: 'copy', text }]);
+  expect(effectsOf('pager', page)).toMatchObject([{ kind: 'page', text }]);
 });
 
-it('different outputs keep their headings, and an incomplete one keeps its note', () => {
-  const note = { text: 'Earlier lines are left out.', as: 'note' } as const;
-  for (const extra of [heading('node02 (1): exit 1'), note])
-    expect(effectsOf('copy', [...TABLE, extra])).toMatchObject([
-      { text: expect.stringMatching(new RegExp(`^node01.*${extra.text.slice(0, 6)}`, 'su')) },
-    ]);
+it.each([
+  ['differs between the nodes', [TABLE, { ...TABLE, node: 'node02', text: 'day,count' }], 'node02 (1)'],
+  ['is incomplete', [{ ...TABLE, isTruncated: true }], 'Earlier lines are left out.'],
+  ['comes from a failed command', [{ ...TABLE, end: 'exit 1', hasSucceeded: false }], 'exit 1'],
+])('an output that %s is copied with the line that says so', (_, outputs, line) => {
+  expect(effectsOf('copy', pageOf(...outputs))).toMatchObject([{ text: expect.stringContaining(line) }]);
 });
 
-it('a command without output has nothing to copy', () => {
-  expect(effectsOf('copy', TABLE.slice(0, 1))).toEqual([]);
+it('an empty page has nothing to copy', () => {
+  expect(effectsOf('copy', [])).toEqual([]);
 });
