@@ -73,7 +73,7 @@ X`,
     await sh(
       NODE,
       `mkdir -p ${settings}; printf '[Service]\\nEnvironment=XDG_RUNTIME_DIR=/run/user/%%i\\n' >${settings}/where.conf
-      systemctl daemon-reload; systemctl start user@$(id -u ops)`,
+      systemctl daemon-reload; systemd-run -q --wait loginctl enable-linger ops; systemctl start user@$(id -u ops)`,
     );
     await asAccount('systemctl --user enable --now sync');
     await session.until(/healthy/);
