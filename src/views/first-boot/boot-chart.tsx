@@ -118,7 +118,12 @@ export const BootChart = ({ boot }: { readonly boot: NodeBoot }) => {
   );
   const focusedEntry = problemOf(boot) ?? boot.blockingEntry;
   return (
-    <Stack height={1 + Math.min(lines.length, Math.floor(rows / 2))} flexShrink={1} overflow="hidden">
+    <Stack
+      height={1 + Math.min(lines.length, Math.floor(rows / 2))}
+      minHeight={2}
+      flexShrink={1}
+      overflow="hidden"
+    >
       <Row paddingLeft={1}>
         <Cell width={INDENT - 1 + nameWidth} tone="strong">
           {boot.node}
