@@ -62,7 +62,9 @@ it('every view shows the title, the footer and the selected row at any supported
         const { lines, state } = renderAndExpectFit(start, commands, columns, rows);
         const screen = lines.join('\n');
         expect(lines[0], screen).toMatch(/live|no data|stale/u);
-        expect(lines.at(-1), screen).toMatch(/^ \S/u);
+        // A dialog has its keys in its border.
+        if (state.ui.dialog === undefined) expect(lines.at(-1), screen).toMatch(/^ \S/u);
+        else expect(screen).toMatch(/╰─ .*esc \w+/u);
         const cursors = lines.filter((line) => /^│?❯/u.test(line));
         expect(cursors, `${topFrame(state.ui).view}\n${screen}`).toHaveLength(
           selectedRow(state) === undefined ? 0 : 1,

@@ -6,7 +6,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { objectionsSinceConfirmation } from '../../../src/act/plan/compare-plans.ts';
-import { causesRemainingAfter, recommendedActions } from '../../../src/act/plan/fix-steps.ts';
+import { isStepFor, outageCauses } from '../../../src/act/plan/fix-scope.ts';
+import { causesRemainingAfter, fixActions, recommendedActions } from '../../../src/act/plan/fix-steps.ts';
 import { planAction } from '../../../src/act/plan/plan.ts';
 import { rolloutText } from '../../../src/act/plan/rollout-text.ts';
 import { plannedSteps } from '../../../src/act/plan/steps.ts';
@@ -17,6 +18,7 @@ import type { Action, Plan } from '../../../src/model/action.ts';
 import { actionName, targetName } from '../../../src/model/actions/action-name.ts';
 import { unitOn } from '../../../src/model/lookup.ts';
 import { isUp } from '../../../src/model/unit-state.ts';
+import { needsFix } from '../../../src/state/keys/conditions.ts';
 import { runCommand } from '../../../src/state/keys/run-command.ts';
 import { outcomeOf } from '../../../src/state/outcome.ts';
 import { caseCount, deepTest, minMatchingCases } from '../../helpers/cases.ts';
@@ -297,8 +299,12 @@ it('for random faults, the first action in the next steps is never refused, and 
       expect(press(onStep, 'open').effects).toEqual([{ kind: 'plan', request: action }]);
       expect(steps[0]?.lastResort).toBe(false);
       if (lastResort) return void expect(recommendedActions(cluster)).not.toContain(action);
+      if (`${needsFix(incident.appState())}`.startsWith('No step repairs the outage in the headline'))
+        return void expect(
+          steps.filter((step) => step.action && isStepFor(outageCauses(cluster), step)),
+        ).toEqual([]);
       const fixPlan = planRequest({ verb: 'fix', cluster, sudo: true });
-      const [first = action] = earlierSteps.length > 0 ? recommendedActions(cluster) : [];
+      const [first = action] = earlierSteps.length > 0 ? fixActions(cluster) : [];
       // An action that would interrupt a running job needs the typed name, so the fix leaves it to the operator.
       const leftOut = fixPlan.leftOut.find(({ target }) => targetName(target) === targetName(first.target));
       if (leftOut?.why.endsWith('it is a job that has not finished')) return;

@@ -129,7 +129,12 @@ test('a first boot shows nothing as down, blocked or degraded, and the headline 
           expect(quorum?.status, headlineText).not.toBe('lost');
         if (state.verdict !== 'starting') continue;
         startingCount += 1;
-        expect(headline.sentence).toMatch(/starting.* \d+ of \d+ instances ready\.$|may be booting/u);
+        const isLastInstance = bootRun.nodes === 1 && counts.ok === state.instances.size - 1;
+        expect(headline.sentence).toMatch(
+          isLastInstance
+            ? /^\w+ is starting on node01\.$/u
+            : /starting.* \d+ of \d+ instances ready\.$|may be booting/u,
+        );
         expect(headline.cause).toMatch(/^(?:\S+ on )?node\d+.* · ./u);
       }
     }),
