@@ -18,9 +18,11 @@ import { parseShow } from '../../../../src/observe/systemd/unit-facts.ts';
 import { topologyFromYaml } from '../shop.ts';
 import {
   advanceClock,
+  afterPolls,
   evaluateWorld,
   makeUnit,
   NODE_CLOCK_MS,
+  refuseConnections,
   START_MS,
   type World,
   withObservations,
@@ -96,6 +98,19 @@ test.each([
     expect(facts).toMatchObject({ manager });
   },
 );
+
+test('the closed port on the node that a service has left is no sign of a fault', () => {
+  const ledger = '{ name: ledger, unit: ledger.service, checks: [{ id: port, kind: tcp, port: 80 }] }';
+  const site = worldWithTopology(topologyFromYaml(`{ name: x, services: [${ledger}] }`), { nodes: 2 });
+  const runningOn = (world: World, node: string): World =>
+    ['node01', 'node02'].reduce(
+      (next, name) => withSnapshot(next, name, [makeUnit('ledger', name === node ? MANAGED : DISABLED)]),
+      world,
+    );
+  const before = afterPolls(runningOn(site, 'node01'), 3, refuseConnections('ledger@node02'));
+  const moved = afterPolls(runningOn(before, 'node02'), 3, refuseConnections('ledger@node01'));
+  expect(evaluateWorld(moved).findings).toEqual([]);
+});
 
 describe.each([
   ['Pacemaker', pacemaker, MANAGED],
