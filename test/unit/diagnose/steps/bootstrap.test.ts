@@ -4,6 +4,8 @@ import { describe, expect, it } from 'vitest';
 import { recommendedActions } from '../../../../src/act/plan/fix-steps.ts';
 import { planAction } from '../../../../src/act/plan/plan.ts';
 import { plannedSteps } from '../../../../src/act/plan/steps.ts';
+import { startSafety } from '../../../../src/diagnose/steps/promotion.ts';
+import { membersOf } from '../../../../src/model/lookup.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
 import { knownSoftwareNamed } from '../../../helpers/known-software.ts';
 import { restartStep } from '../../../helpers/screen-text.ts';
@@ -130,6 +132,15 @@ describe('MariaDB outages without bootstrap advice', () => {
     const world = outage(SEEN_BY_PORT, [STOPPED, RUNNING, STOPPED]);
     expect(stepsOf(world)).toEqual([restartStep('mariadb', 'node01'), restartStep('mariadb', 'node03')]);
     expect(nodesStartedByFix(world)).toEqual(['node01', 'node03']);
+  });
+
+  it('a warning about the one Galera member that runs does not keep the others from joining it', () => {
+    const cluster = evaluateWorld(outage(SEEN_BY_PORT, [STOPPED, RUNNING, STOPPED]));
+    const [stopped, running] = membersOf(cluster, 'mariadb');
+    if (!stopped || !running) throw new Error('mariadb lacks members');
+    const warned = { ...running, verdict: 'degraded', degradedBy: 'warning' } as const;
+    const instances = new Map(cluster.instances).set(running.id, warned);
+    expect(startSafety({ ...cluster, instances }, stopped).isSafe).toBe(true);
   });
 
   it.each<[string, () => World]>([
