@@ -207,7 +207,9 @@ const faultStartMs = (cluster: Cluster, cause: Finding, subject: Subject): numbe
   const [instance] = instancesAmong(cluster, [subject]);
   const subjectState =
     subject.kind === 'node' ? cluster.nodes.get(subject.node) : (instance ?? subjectStep(cluster, subject));
-  return instance?.downSinceMs ?? (subjectState ?? cause).sinceMs;
+  // A late step has been waiting since its start, perhaps for the very unit that is being repaired.
+  const waitedMs = subjectState?.reason?.kind === 'step-late' ? subjectState.reason.limitMs : 0;
+  return instance?.downSinceMs ?? (subjectState ?? cause).sinceMs - waitedMs;
 };
 
 /** True if the rollout is working towards a healthy state, and explains every fault. */
