@@ -75,7 +75,7 @@ const mergeUnits = (
       units.has(unit.unit) || isServiceCandidate(unit) || isNotable(unit) || mayBeBootStep(unit);
     if (isStable && isWanted && !keepsEarlierState(units.get(unit.unit))) units.set(unit.unit, unit);
     const storedUnit = units.get(unit.unit);
-    const { configuration, dependsOn, composeProject, isUsableDocker } = unit;
+    const { configuration, dependsOn, composeProject, isUsableDocker, dataFolder } = unit;
     // A running unit gains dependencies when systemd loads a unit that names it.
     if (storedUnit)
       units.set(unit.unit, {
@@ -84,6 +84,8 @@ const mergeUnits = (
         ...(dependsOn?.length && { dependsOn }),
         ...(composeProject && { composeProject }),
         ...(isUsableDocker && { isUsableDocker }),
+        // A daemon that starts as root shows its account, and so its folder, only later.
+        ...(dataFolder && { dataFolder }),
       });
   }
   return [...units.values()];

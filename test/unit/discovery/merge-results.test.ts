@@ -20,6 +20,14 @@ it('adds new services when merging, but not per-connection sshd units', () => {
   expect(merged.units.map(({ unit }) => unit)).toEqual(['web.service', 'shop.service']);
 });
 
+it('adds the data folder of a running unit that an earlier reading did not show', () => {
+  const before: NodeFindings = { node: 'a', address: '10.0.0.1', units: runningUnits('slurmctld.service') };
+  const units = before.units.map((unit) => ({ ...unit, dataFolder: '/var/lib/slurm' }));
+  expect(mergeNodeFindings(before, { units }, new Set()).units).toMatchObject([
+    { dataFolder: '/var/lib/slurm' },
+  ]);
+});
+
 it('maps an old address to its node until another node has that address', () => {
   const socketsWithAddresses = (...addresses: readonly string[]): FoundSockets => ({
     ...{ addresses, open: new Set(), listeners: [], connections: [], closed: [] },
