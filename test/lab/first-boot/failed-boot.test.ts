@@ -27,7 +27,7 @@ describe.runIf(process.env.LAB_CLUSTER === 'cloud')('a first boot with a wrong j
     for (const node of nodes) await lab('on', node);
 
     await session.until((text) =>
-      /cause etcd-join on node03 · failed, exit 1: .*node01:2397/u.test(unwrapText(text)),
+      /etcd-join failed, exit 1\..*cause etcd-join on node03 · .*node01:2397/u.test(unwrapText(text)),
     );
     await expect
       .poll(() => Promise.all(nodes.map((node) => sh(node, 'systemctl list-jobs -q'))), BOOT_WAIT)
