@@ -85,12 +85,22 @@ export const reportedEntryPoints = (cluster: ClusterHealth): readonly EntryPoint
 export const entryPointText = ({ title, state, reason, holder }: EntryPointState): string => {
   const subject = holder === undefined ? title : `Calls to ${title}`;
   if (state === 'works') return `${subject} ${reason?.kind === 'slow' ? 'are slow' : 'work'}.`;
-  return `${subject} ${state === 'fails' ? 'fail' : 'are not known to work'}: ${reasonText(reason)}.`;
+  const predicate = state === 'fails' ? 'fail' : 'are not known to work';
+  return reason === undefined
+    ? `${subject} ${predicate}.`
+    : `${subject} ${predicate}: ${reasonText(reason)}.`;
 };
 
-/** Describes the entry points: "Orders fail: 503 Service Unavailable. Logins work." Empty if none is reported. */
-export const entryPointsText = (cluster: ClusterHealth): string =>
-  reportedEntryPoints(cluster).map(entryPointText).join(' ');
+/**
+ * Describes the entry points: "Orders fail: 503 Service Unavailable. Logins work." Empty if none is reported. A
+ * reason that reads like `shownReason` is left out.
+ */
+export const entryPointsText = (cluster: ClusterHealth, shownReason?: string): string =>
+  reportedEntryPoints(cluster)
+    .map((one) =>
+      entryPointText(reasonText(one.reason) === shownReason ? { ...one, reason: undefined } : one),
+    )
+    .join(' ');
 
 /**
  * Whether the service of a discovered entry point, or one that it needs, is down. A shared address may lead to any

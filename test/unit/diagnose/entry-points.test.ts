@@ -253,6 +253,7 @@ describe('an entry point', () => {
     expect(diagnose(siteWithEntryPoints(search), hostAFails())).toMatchObject({
       verdict: 'down',
       sentence: 'Port 80 of search on node02 no longer serves: refused.',
+      users: 'Calls to port 80 of search fail.',
     });
     expect(diagnose(siteWithEntryPoints({ ...search, isMinor: true }), hostAFails()).verdict).toBe(
       'degraded',
