@@ -9,11 +9,12 @@ import { sampleOn } from '../../logs/new-lines.ts';
 import { fieldsOf } from '../../model/checks/kinds.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import { instanceSubject } from '../../model/finding.ts';
-import { logLinesOn, membersOf, passesChecks } from '../../model/lookup.ts';
+import { logLinesOn, membersOf } from '../../model/lookup.ts';
 import { type Safety, safe, unproved } from '../../model/planned-change.ts';
 import { serviceByName } from '../../model/topology/graph.ts';
 import type { Service } from '../../model/topology.ts';
 import { isUp } from '../../model/unit-state.ts';
+import { canTakeOver } from '../health/serving.ts';
 import { type Proposal, servicePosition } from './proposal.ts';
 
 /**
@@ -81,7 +82,7 @@ export const joinSafety = (cluster: Cluster, member: InstanceState): Safety | un
     return unproved(`${service.name} is down on all its members, and one of them must be bootstrapped first`);
   const members = membersOf(cluster, service.name);
   // Members that report roles have a primary, whose data a start may endanger.
-  const mayJoin = members.some(passesChecks) && members.every(({ memberRole }) => memberRole === undefined);
+  const mayJoin = members.some(canTakeOver) && members.every(({ memberRole }) => memberRole === undefined);
   return mayJoin && isProvedGroup(cluster, service) ? safe('it joins the members that run') : undefined;
 };
 

@@ -134,14 +134,20 @@ describe('MariaDB outages without bootstrap advice', () => {
     expect(nodesStartedByFix(world)).toEqual(['node01', 'node03']);
   });
 
-  it('a warning about the one Galera member that runs does not keep the others from joining it', () => {
-    const cluster = evaluateWorld(outage(SEEN_BY_PORT, [STOPPED, RUNNING, STOPPED]));
-    const [stopped, running] = membersOf(cluster, 'mariadb');
-    if (!stopped || !running) throw new Error('mariadb lacks members');
-    const warned = { ...running, verdict: 'degraded', degradedBy: 'warning' } as const;
-    const instances = new Map(cluster.instances).set(running.id, warned);
-    expect(startSafety({ ...cluster, instances }, stopped).isSafe).toBe(true);
-  });
+  it.each([
+    ['warning', true],
+    ['fault', false],
+  ] as const)(
+    'it is safe to join the one running Galera member if that has a %s: %s',
+    (degradedBy, isSafe) => {
+      const cluster = evaluateWorld(outage(SEEN_BY_PORT, [STOPPED, RUNNING, STOPPED]));
+      const [stopped, running] = membersOf(cluster, 'mariadb');
+      if (!stopped || !running) throw new Error('mariadb lacks members');
+      const degraded = { ...running, verdict: 'degraded', degradedBy } as const;
+      const instances = new Map(cluster.instances).set(running.id, degraded);
+      expect(startSafety({ ...cluster, instances }, stopped).isSafe).toBe(isSafe);
+    },
+  );
 
   it.each<[string, () => World]>([
     ['for standalone servers', () => withLog(outage(NEVER_SEEN, ALL_STOPPED), 'standalone-stopped')],
