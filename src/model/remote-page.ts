@@ -10,7 +10,7 @@ export type RemotePageKind = 'differences' | 'unit' | 'unit-file' | 'output';
 export type RemotePageLine = {
   readonly text: string;
   readonly as?: 'heading' | 'note' | 'added' | 'removed';
-  /** The line is part of a complete output that is the same on all nodes, and so can be saved without the others. */
+  /** The line is part of an uncut output that is the same on all nodes. Such lines are copied without the headings. */
   readonly isData?: true;
 };
 

@@ -97,7 +97,7 @@ export const groupedOutput = (
   const isOneWholeOutput =
     groups.length === 1 &&
     outputs.every(({ hasSucceeded }) => hasSucceeded) &&
-    lines.every(({ as }) => as !== 'note');
+    lines.every(({ as, text }) => as !== 'note' && text.length < OUTPUT_CHARS);
   return isOneWholeOutput ? lines.map((line) => (line.as ? line : { ...line, isData: true })) : lines;
 };
 

@@ -35,8 +35,10 @@ it('an output that is the same on all nodes is copied and paged without the comm
 it.each([
   ['differs between the nodes', [TABLE, { ...TABLE, node: 'node02', text: 'day,count' }], 'node02 (1)'],
   ['is incomplete', [{ ...TABLE, isTruncated: true }], 'Earlier lines are left out.'],
+  ['has a cut line', [{ ...TABLE, text: 'x '.repeat(1500) }], 'exit 0'],
+  ['is empty', [{ ...TABLE, text: '' }], 'exit 0'],
   ['comes from a failed command', [{ ...TABLE, end: 'exit 1', hasSucceeded: false }], 'exit 1'],
-])('an output that %s is copied with the line that says so', (_, outputs, line) => {
+])('an output that %s is copied with its heading and its notes', (_, outputs, line) => {
   expect(effectsOf('copy', pageOf(...outputs))).toMatchObject([{ text: expect.stringContaining(line) }]);
 });
 
