@@ -297,9 +297,11 @@ const hasJustHung = ({ firstFailure, lastFailure }: CheckFacts, nowMs: number): 
   nowMs - (firstFailure?.atMs ?? 0) < 2 * AFTER_HANG_MS &&
   nowMs - lastFailure.atMs < AFTER_HANG_MS;
 
-/** A standby is healthy without any check, so the failure of one would never be confirmed or dismissed. */
-const isCheckOfHealthy = ({ target }: CheckFacts, instance: InstanceState | undefined): boolean =>
-  instance?.verdict === 'ok' && instance.checks.some(({ id }) => id === target.id);
+/** Whether the instance is healthy, and this check counts for that. The checks of a standby do not, and fail for good. */
+export const countsForHealthyInstance = (
+  { target }: CheckFacts,
+  instance: InstanceState | undefined,
+): boolean => instance?.verdict === 'ok' && instance.checks.some(({ id }) => id === target.id);
 
 /** The checks that fail or have just timed out, although their instances still count as healthy. Usually empty. */
 export const unconfirmedFailures = oncePerCluster(({ facts, instances, atMs }) => [
@@ -309,7 +311,7 @@ export const unconfirmedFailures = oncePerCluster(({ facts, instances, atMs }) =
       (check) =>
         (check.failuresInRow > 0 || hasJustHung(check, atMs)) &&
         check.lastOk &&
-        isCheckOfHealthy(check, instances.get(check.target.instance)) &&
+        countsForHealthyInstance(check, instances.get(check.target.instance)) &&
         !mayBeReplacementGap(
           check,
           instances.get(check.target.instance)?.unit,

@@ -259,8 +259,8 @@ export const snapshotSchema = z.object({
   /** When the last job of the boot ended, on the node's monotonic clock, ms; absent until then. */
   bootFinishedMs: optionalNumber,
   units: z.array(unitSchema),
-  /** When the query began whose answer the containers in `units` show, by our clock. A snapshot may repeat an answer. */
-  dockerAskedMs: optionalNumber,
+  /** When the last search for the successors of containers began, by our clock; 0 if there was none. */
+  successorSearchMs: optionalNumber,
   usage: z.array(unitUsageSchema).optional(),
   /** The queue of systemd's jobs; undefined if systemd did not report it. */
   jobs: z.array(queuedJobSchema).optional(),

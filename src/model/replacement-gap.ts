@@ -1,16 +1,19 @@
+/** Recognises the seconds in which a container's ports are closed because a deployment replaces it. Pure. */
+
 import type { CheckFacts } from './cluster.ts';
 import type { NodeUnits, UnitFacts } from './observation.ts';
 
 /** For how long a failure is excused while Docker's state is awaited, and at most, even if no new state comes, ms. */
 const EXCUSED_MS = { untilAsked: 10_000, max: 25_000 };
 
-type Check = Pick<CheckFacts, 'last' | 'lastOk' | 'firstFailure'>;
-type Snapshot = Pick<NodeUnits, 'atMs' | 'dockerAskedMs'>;
+type Check = Pick<CheckFacts, 'last' | 'lastOk' | 'firstFailure' | 'failuresInRow'>;
+type Snapshot = Pick<NodeUnits, 'atMs' | 'successorSearchMs'>;
 
-/** Whether Docker's last answer is older than the end of the first of the check's latest failures. */
-export const predatesFailure = (snapshot: Snapshot | undefined, { firstFailure }: Check): boolean =>
+/** Whether the check has begun to fail since Docker was last searched for successors. */
+export const awaitsSuccessorSearch = ({ firstFailure }: Check, snapshot: Snapshot | undefined): boolean =>
   firstFailure !== undefined &&
-  (snapshot?.dockerAskedMs ?? snapshot?.atMs ?? 0) <= firstFailure.atMs + (firstFailure.phases.totalMs ?? 0);
+  (snapshot?.successorSearchMs ?? snapshot?.atMs ?? 0) <=
+    firstFailure.atMs + (firstFailure.phases.totalMs ?? 0);
 
 /**
  * Whether a check that used to pass gets no answer because its container is being replaced, or may do so because Docker
@@ -21,11 +24,12 @@ export const mayBeReplacementGap = (
   unit: UnitFacts | undefined,
   snapshot: Snapshot | undefined,
 ): boolean => {
-  const { last, lastOk, firstFailure } = check;
+  const { last, lastOk, firstFailure, failuresInRow } = check;
   if (unit?.container === undefined || lastOk === undefined || last === undefined) return false;
-  if (!last.ok && last.response) return false;
+  const passesAgain = failuresInRow === 0;
+  if (!passesAgain && last.response) return false;
   const failingMs = last.atMs - (firstFailure ?? last).atMs;
   // If the check passes again, what failed before was the gap.
-  if (unit.container.isBeingReplaced) return last.ok || failingMs < EXCUSED_MS.max;
-  return predatesFailure(snapshot, check) && failingMs < EXCUSED_MS.untilAsked;
+  if (unit.container.isBeingReplaced) return passesAgain || failingMs < EXCUSED_MS.max;
+  return awaitsSuccessorSearch(check, snapshot) && failingMs < EXCUSED_MS.untilAsked;
 };

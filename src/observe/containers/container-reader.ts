@@ -50,9 +50,8 @@ export const createContainerReader = (
   /** The containers that did not run at the last reading, and had no successor. */
   let lastDown = '';
   let bootMs = 0;
-  let last:
-    | { readonly askedMs: number; readonly atMs: number; readonly facts: readonly UnitFacts[] }
-    | undefined;
+  let last: { readonly atMs: number; readonly facts: readonly UnitFacts[] } | undefined;
+  let successorSearchMs = 0;
 
   /** Reads the watched containers. If one has just gone down, or may have, all are read to find its successor. */
   const inspect = async (shell: NodeShell, isSuspicious: boolean): Promise<DockerReading> => {
@@ -102,15 +101,15 @@ export const createContainerReader = (
     const askedMs = clock.now();
     const reading = await inspect(shell, hasFailedCheck);
     const atMs = clock.monotonic();
+    if (hasFailedCheck && reading.kind === 'read') successorSearchMs = askedMs;
     if (reading.kind === 'read')
       last = {
-        askedMs,
         atMs,
         facts: (await factsIn(shell, reading)).map((one) =>
           acrossRedeployment(one, atMs, failing.includes(one.unit)),
         ),
       };
-    if (reading.kind === 'stopped') last = { askedMs, atMs, facts: units.map(containerWithoutDocker) };
+    if (reading.kind === 'stopped') last = { atMs, facts: units.map(containerWithoutDocker) };
     return last !== undefined && atMs - last.atMs < KEEP_MS ? last.facts : units.map(unreadableUnit);
   };
 
@@ -132,7 +131,7 @@ export const createContainerReader = (
     return {
       ...snapshot,
       units: [...snapshot.units, ...containers.units],
-      dockerAskedMs: last?.askedMs,
+      successorSearchMs,
       ...(usage.length > 0 && { usage }),
     };
   };

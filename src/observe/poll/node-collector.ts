@@ -10,8 +10,9 @@ import { RESULT_NAMES } from '../../model/collector-results.ts';
 import { isContainer } from '../../model/containers.ts';
 import type { Focus } from '../../model/focus.ts';
 import type { Inventory, NodeName } from '../../model/inventory.ts';
+import { countsForHealthyInstance } from '../../model/lookup.ts';
 import type { LogObservation, NodeUnits } from '../../model/observation.ts';
-import { predatesFailure } from '../../model/replacement-gap.ts';
+import { awaitsSuccessorSearch } from '../../model/replacement-gap.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { watchedUnits } from '../../model/topology/graph.ts';
 import { expandUnitPatterns, isUserUnit } from '../../model/topology/service-units.ts';
@@ -132,9 +133,9 @@ export const createNodeCollector = (
     return [...(facts?.checks.values() ?? [])].some((check) => {
       const { target, failuresInRow } = check;
       const hasFailed =
-        target.node === node.name && (failuresInRow > 0 || predatesFailure(lastSnapshot, check));
+        target.node === node.name && (failuresInRow > 0 || awaitsSuccessorSearch(check, lastSnapshot));
       const instance = hasFailed ? instances?.get(target.instance) : undefined;
-      return instance?.verdict === 'ok' && instance.unit?.container !== undefined;
+      return countsForHealthyInstance(check, instance) && instance?.unit?.container !== undefined;
     });
   };
   const withContainers = async (snapshot: NodeUnits, signal: AbortSignal | undefined, mayReuse = false) => {

@@ -6,7 +6,9 @@ import { dockerCommandOf } from '../../../src/discovery/docker-commands.ts';
 import { reportsFailure } from '../../../src/logs/error-line.ts';
 import { verbCommands, verbs } from '../../../src/model/actions/verbs.ts';
 import { mayBeReplacementGap } from '../../../src/model/replacement-gap.ts';
+import { shellOn } from '../../../src/observe/collect/shell.ts';
 import { containerFacts } from '../../../src/observe/containers/container-facts.ts';
+import { createContainerReader } from '../../../src/observe/containers/container-reader.ts';
 import { INSPECT_SCRIPT, parseInspection } from '../../../src/observe/containers/inspect.ts';
 import { parseListeners, unservedPort } from '../../../src/observe/containers/listeners.ts';
 import { asBeingReplaced, createRedeploymentFilter } from '../../../src/observe/containers/redeployment.ts';
@@ -247,10 +249,39 @@ describe('a redeployment', () => {
     const firstFailure = { ok: false, atMs: START_MS, failure, phases: { totalMs: 3000 } } as const;
     const response = { kind: 'tcp' } as const;
     const lastOk = { ok: true, atMs: START_MS + 3500, phases: { totalMs: 1 }, response } as const;
-    const check = { last: hasRecovered ? lastOk : firstFailure, firstFailure, lastOk };
+    const check = {
+      last: hasRecovered ? lastOk : firstFailure,
+      firstFailure,
+      lastOk,
+      failuresInRow: hasRecovered ? 0 : 1,
+    };
     const isExcused = (askedAfterMs: number) =>
-      mayBeReplacementGap(check, unit, { atMs: START_MS + 5000, dockerAskedMs: START_MS + askedAfterMs });
+      mayBeReplacementGap(check, unit, { atMs: START_MS + 5000, successorSearchMs: START_MS + askedAfterMs });
     expect([isExcused(2500), isExcused(3500)]).toEqual([true, false]);
+  });
+
+  it('does not excuse an answer whose content reports a failure', () => {
+    const unit = containerFacts(containerWith({}), 0, START_MS);
+    const last = { ok: true, atMs: START_MS, phases: { totalMs: 1 }, response: { kind: 'tcp' } } as const;
+    const check = { last, firstFailure: last, lastOk: last, failuresInRow: 1 };
+    expect(mayBeReplacementGap(check, unit, { atMs: START_MS, successorSearchMs: 0 })).toBe(false);
+  });
+
+  it('counts only an answered query for a failed check as a search for successors', async () => {
+    let nowMs = START_MS;
+    const read = createContainerReader(['docker/web'], { now: () => nowMs, monotonic: () => nowMs });
+    const searchAfter = async (stdout: string, hasFailedCheck: boolean) => {
+      nowMs += 1000;
+      const run = async () =>
+        ({ ok: true, exitCode: 0, stdout, stderr: '', truncated: false, durationMs: 1 }) as const;
+      const shell = shellOn({ run, runLine: run, state: () => ({ state: 'up', sinceMs: 0 }) });
+      const snapshot = await read(shell, { atMs: nowMs, units: [] }, { failing: [], hasFailedCheck }, false);
+      return snapshot.successorSearchMs;
+    };
+    const answer = outputOf(JSON.stringify(RUNNING));
+    expect(await searchAfter(answer, false)).toBe(0);
+    expect(await searchAfter(answer, true)).toBe(START_MS + 2000);
+    expect(await searchAfter('', true)).toBe(START_MS + 2000);
   });
 
   it('is shown as a start once the checks of the container fail', () => {
