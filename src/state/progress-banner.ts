@@ -222,7 +222,7 @@ const showsRolloutProgress = (rollout: Rollout, cluster: Cluster): boolean => {
   // A fix accounts for the faults that its later steps will repair. Other rollouts explain only what they have begun.
   const steps = rollout.steps.filter(({ state }) => isFix || state !== 'waiting');
   const plans = steps.map((step) => step.plan);
-  // A unit that fails after its step has ended is unexpected. Older faults were listed in the fix's confirmation.
+  // A unit that fails after its step has ended is unexpected. Faults that began before the fix are shown again when it ends.
   const isSubjectExpected = (cause: Finding, subject: Subject): boolean =>
     steps.some((step) => step.state !== 'ended' && touches(step.plan, cluster, subject)) ||
     (isFix && faultStartMs(cluster, cause, subject) < startedAtMs);

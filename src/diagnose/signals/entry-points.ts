@@ -93,7 +93,7 @@ export const entryPointText = ({ title, state, reason, holder }: EntryPointState
 
 /**
  * Describes the entry points: "Orders fail: 503 Service Unavailable. Logins work." Empty if none is reported. A
- * reason that reads like `shownReason` is left out.
+ * reason that equals `shownReason` is left out.
  */
 export const entryPointsText = (cluster: ClusterHealth, shownReason?: string): string =>
   reportedEntryPoints(cluster)

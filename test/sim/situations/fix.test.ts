@@ -275,7 +275,7 @@ it('for random faults, the first action in the next steps is never refused, and 
     service: fc.constantFrom('chainfire', 'flaredb', 'iam', 'fiberlb'),
     node: fc.constantFrom('node01', 'node02', 'node03'),
   });
-  let casesWithAction = 0;
+  let casesWithFix = 0;
   const property = fc.property(
     fc.array(fault, { minLength: 1, maxLength: 4 }),
     fc.constantFrom(4, 20, 70),
@@ -287,7 +287,6 @@ it('for random faults, the first action in the next steps is never refused, and 
       const steps = plannedSteps(cluster);
       const { action, lastResort } = steps.find((step) => step.action !== undefined) ?? {};
       if (action === undefined) return;
-      casesWithAction += 1;
       expect(planAction({ ...action, cluster, sudo: true }).refusals).toEqual([]);
       const press = (state = incident.appState(), command: Parameters<typeof runCommand>[1] = 'next-steps') =>
         outcomeOf(runCommand(state, command));
@@ -308,12 +307,13 @@ it('for random faults, the first action in the next steps is never refused, and 
       // An action that would interrupt a running job needs the typed name, so the fix leaves it to the operator.
       const leftOut = fixPlan.leftOut.find(({ target }) => targetName(target) === targetName(first.target));
       if (leftOut?.why.endsWith('it is a job that has not finished')) return;
+      casesWithFix += 1;
       expect(fixPlan.refusals).toEqual([]);
       expect(fixPlan.steps[0]?.plan).toMatchObject(first);
     },
   );
   fc.assert(property, { numRuns: caseCount(150, 10) });
-  expect(casesWithAction).toBeGreaterThan(minMatchingCases(50));
+  expect(casesWithFix).toBeGreaterThan(minMatchingCases(50));
 });
 
 it('the fix does not start a unit that is down for maintenance', () => {
