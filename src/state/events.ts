@@ -133,7 +133,7 @@ export type AppEvent =
   | { readonly kind: 'clicked'; readonly target: ClickTarget }
   | { readonly kind: 'wheel'; readonly direction: 1 | -1 }
   /** A key was pressed that is off now; `reason` says why. */
-  | { readonly kind: 'refused'; readonly reason: string }
+  | { readonly kind: 'refused'; readonly reason: string; readonly ignored?: IgnoredKeys }
   /** Typed text for the open input or dialog, without control characters. */
   | { readonly kind: 'text'; readonly text: string };
 

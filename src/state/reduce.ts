@@ -123,6 +123,11 @@ export const NOTICE_MS = 6000;
 /** Computes the next state and the requested effects. Pure. */
 export const reduce = (state: AppState, event: AppEvent): Outcome => outcomeOf(apply(state, event));
 
+const withRefusal = (
+  state: AppState,
+  { reason, ignored }: Extract<AppEvent, { kind: 'refused' }>,
+): AppState => withNotice(ignored ? withUi(state, { ignored }) : state, reason, 'refused');
+
 const apply = (state: AppState, event: AppEvent): StateChange => {
   switch (event.kind) {
     case 'command':
@@ -213,7 +218,7 @@ const apply = (state: AppState, event: AppEvent): StateChange => {
       return event.notice === undefined ? closed : withNotice(closed, event.notice, 'info');
     }
     case 'refused':
-      return withNotice(cancelBootAutoClose(state), event.reason, 'refused');
+      return withRefusal(cancelBootAutoClose(state), event);
     case 'resized':
       return withUi(state, { bodyRows: event.bodyRows });
     case 'unreadable':

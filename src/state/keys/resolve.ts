@@ -88,7 +88,12 @@ const eventOf = (state: AppState, chord: Chord, resolution: Resolution): AppEven
         notice: withKeyLabels(state, 'Cancelled. Nothing was run. Only {confirm} confirms an action.'),
       };
     case 'refused':
-      return { kind: 'refused', reason: resolution.reason };
+      // The operator may already be typing the command line, whose letters would then act as keys.
+      return {
+        kind: 'refused',
+        reason: resolution.reason,
+        ...(resolution.command === 'run-command' && { ignored: 'text' }),
+      };
     case 'text':
       return { kind: 'text', text: resolution.text };
     case 'none':

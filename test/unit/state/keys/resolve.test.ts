@@ -33,6 +33,15 @@ describe('resolve', () => {
     expect(store.getState().ui.notice).toMatchObject({ tone: 'refused', text: 'nothing here has failed' });
   });
 
+  it('a command line that is typed after a refused ! does not act as keys, such as q', () => {
+    const store = sampleStore('healthy');
+    press(store, ['/', ...'nothing', 'enter', '!']);
+    expect(store.getState().ui.notice).toMatchObject({ text: 'select a node or a service first' });
+    expect(resolve(store.getState(), 'q')).toEqual({ kind: 'none' });
+    store.dispatch({ kind: 'quiet' });
+    expect(resolve(store.getState(), 'q')).toEqual({ kind: 'command', command: 'close' });
+  });
+
   it('while an action runs, q is refused but Ctrl-C quits', () => {
     const store = sampleStore('healthy');
     withPlanner(store);
