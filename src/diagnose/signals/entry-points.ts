@@ -11,6 +11,7 @@ import { instanceSubject, nodeSubject } from '../../model/finding.ts';
 import { entryPointTarget } from '../../model/inventory.ts';
 import { instanceAt, isStandby, membersOf, oncePerCluster } from '../../model/lookup.ts';
 import { maintenanceFor } from '../../model/maintenance-windows.ts';
+import { reuseIfEqual } from '../../model/structural-sharing.ts';
 import { allDependencies, mainServices, portsOf } from '../../model/topology/graph.ts';
 import type { EntryPoint } from '../../model/topology-schema.ts';
 import { evaluateCheck } from '../health/check-verdict.ts';
@@ -93,12 +94,14 @@ export const entryPointText = ({ title, state, reason, holder }: EntryPointState
 
 /**
  * Describes the entry points: "Orders fail: 503 Service Unavailable. Logins work." Empty if none is reported. A
- * reason that equals `shownReason` is left out.
+ * `shownReason` is not repeated.
  */
-export const entryPointsText = (cluster: ClusterHealth, shownReason?: string): string =>
+export const entryPointsText = (cluster: ClusterHealth, shownReason?: EntryPointState['reason']): string =>
   reportedEntryPoints(cluster)
     .map((one) =>
-      entryPointText(reasonText(one.reason) === shownReason ? { ...one, reason: undefined } : one),
+      entryPointText(
+        reuseIfEqual(shownReason, one.reason) === shownReason ? { ...one, reason: undefined } : one,
+      ),
     )
     .join(' ');
 

@@ -25,7 +25,7 @@ import { hasNoUserImpact } from '../impact/evidence.ts';
 import { isDegradedButResponding } from '../impact/service-impact.ts';
 import { asSentence, noImpactYetText, usersGuess, usersText } from '../impact/user-impact.ts';
 import { isFault, isPeripheral } from '../rank.ts';
-import { reasonText, shortText, soleCheckReason } from '../reasons/text.ts';
+import { shortText, soleCheckReason } from '../reasons/text.ts';
 import { entryPointsText } from '../signals/entry-points.ts';
 import {
   failingRequests,
@@ -156,7 +156,7 @@ export const usersImpact = (
 ): Pick<Headline, 'users' | 'guess'> => {
   const top = findingWithImpact(findings);
   // The headline about a dead port has its reason already.
-  const shownReason = findings[0]?.kind === 'dead-port' ? reasonText(findings[0].reason) : undefined;
+  const shownReason = findings[0]?.kind === 'dead-port' ? findings[0].reason : undefined;
   const measuredImpact = [requestsText(top, cluster), entryPointsText(cluster, shownReason)]
     .filter(Boolean)
     .join(' ');
