@@ -10,8 +10,7 @@ it('an endless command shows its output, is found again in the events view, and 
   await session.press('2');
   await session.until(/(?:ssh up.*){3}/su);
   await session.press('1', '!', 'journalctl -u chainfire -f', 'enter');
-  await session.until(/Type "3 nodes"/u);
-  await session.press('3 nodes');
+  await session.until(/only reads/u);
   await confirmDialog(session);
   await session.until(/node03 \(1\): running.*chainfire/su);
   await session.press('esc');

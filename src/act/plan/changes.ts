@@ -8,6 +8,7 @@ import { reasonText } from '../../diagnose/reasons/text.ts';
 import { predictedRestartFailure } from '../../diagnose/steps/start-warnings.ts';
 import type { CustomCommand } from '../../model/action.ts';
 import { isAdHoc, isBuiltInReboot } from '../../model/actions/custom-command.ts';
+import { isReadingLine } from '../../model/actions/reading-commands.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import { isSystemdSilent } from '../../model/lookup.ts';
 import {
@@ -127,7 +128,8 @@ const systemctlChanges = (
 
 /**
  * Returns the changes of a reboot or a custom command. A custom command may do anything, so it has an unknown change.
- * If it is configured rather than typed ad hoc, it also counts as a reboot or as a restart of its services.
+ * If it is configured rather than typed ad hoc, it also counts as a reboot or as a restart of its services. A typed
+ * command that is known to only read has no changes.
  */
 const commandChanges = (
   command: CustomCommand,
@@ -137,7 +139,9 @@ const commandChanges = (
   if (isBuiltInReboot(command)) return rebootChanges(facts);
   const { node } = facts;
   if (isAdHoc(command))
-    return [{ kind: 'unknown', node, description: 'The effect of this command is unknown.' }];
+    return isReadingLine(command.adHocLine)
+      ? []
+      : [{ kind: 'unknown', node, description: 'The effect of this command is unknown.' }];
   const assumedChanges = command.reboots
     ? rebootChanges(facts)
     : [...units, ...propagatesTo].map(

@@ -219,6 +219,7 @@ const planSteps = (input: RolloutInput, { gated }: Pick<RolloutPlan, 'gated'>): 
     ...totals,
     // The name of one node must not confirm a command that runs on many at once.
     ...(isAdHoc(input.customCommand) &&
+      totals.confirmationText !== undefined &&
       plans.length > 1 && { confirmationText: plural(plans.length, 'node') }),
     gated,
     leftOut,

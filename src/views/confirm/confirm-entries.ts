@@ -306,8 +306,10 @@ const uncheckedEntries = ({ uncheckedNodes }: RolloutPlan): readonly Entry[] =>
 const adHocEntries = (plan: RolloutPlan, command: CustomCommand, detail: Detail): readonly Entry[] => {
   const plans = plan.steps.map((step) => step.plan);
   const nodes = nodeRanges(plans.map(({ target }) => target.node));
+  const onlyReads = plans.length > 0 && plans.every(({ changes }) => changes.length === 0);
   return [
     ...hazardEntries(plans),
+    ...optionalEntry('safe', onlyReads ? 'This command only reads.' : undefined, 'ok'),
     ...optionalEntry('nodes', plans.length > 1 ? `${nodes}, all at once` : nodes || undefined),
     ...leftOutEntries(plan),
     ...optionalEntry('timing', 'It has no time limit, and continues if you quit. :cancel ends it.'),
