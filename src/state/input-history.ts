@@ -1,4 +1,4 @@
-/** Remembers what was entered in the palette and as a shell command, until the console closes. Pure. */
+/** Remembers what was entered in the palette, as a shell command and as a filter or search, until the console closes. Pure. */
 
 import { withUi } from './outcome.ts';
 import type { AppState, Ui } from './state.ts';
@@ -8,7 +8,7 @@ type Input = keyof Ui['history'];
 const ENTRIES_KEPT = 100;
 
 export const withHistoryEntry = (state: AppState, input: Input, text: string | undefined): AppState => {
-  if (text === undefined) return state;
+  if (text === undefined || text === '') return state;
   const { history } = state.ui;
   const entries = [...new Set([text, ...history[input]])].slice(0, ENTRIES_KEPT);
   return withUi(state, { history: { ...history, [input]: entries } });
@@ -23,3 +23,7 @@ export const recallCommand = (state: AppState, step: 1 | -1): AppState => {
   const text = [draft, ...history.commandLine][index + 1 + step] ?? commandLine.text;
   return withUi(state, { commandLine: { ...commandLine, text, draft } });
 };
+
+/** Returns the filter or search that was used before `text`, or the newest one if `text` is new. */
+export const olderSearch = ({ ui: { history } }: AppState, text: string): string =>
+  history.search[history.search.indexOf(text) + 1] ?? text;

@@ -200,7 +200,7 @@ export type Ui = {
   readonly palette: Palette | undefined;
   readonly commandLine?: CommandLine;
   /** What was entered before, newest first. */
-  readonly history: Readonly<Record<'palette' | 'commandLine', readonly string[]>>;
+  readonly history: Readonly<Record<'palette' | 'commandLine' | 'search', readonly string[]>>;
   readonly notice: Notice | undefined;
   /** Ids of ended actions whose end the operator has acknowledged. */
   readonly acknowledged: ReadonlySet<string>;

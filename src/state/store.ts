@@ -52,7 +52,7 @@ export const initialState = (init: AppInit): AppState => {
       autoBoot: 'due',
       dialog: undefined,
       palette: undefined,
-      history: { palette: [], commandLine: [] },
+      history: { palette: [], commandLine: [], search: [] },
       notice: undefined,
       acknowledged: new Set(),
       isTerminalHandedOver: false,

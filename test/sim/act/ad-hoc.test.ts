@@ -20,7 +20,8 @@ const SMALL_TERMINAL = { columns: 80, rows: 24 };
 const runAdHocCommand = async (screen: Screen, line: string): Promise<string> => {
   await screen.press('!', line);
   const text = await screen.press('enter');
-  await screen.press(/Type "(.+?)" to continue/u.exec(text)?.[1] ?? '');
+  const name = /Type "(.+?)" to continue/u.exec(text)?.[1];
+  if (name !== undefined) await screen.press(name);
   await confirmDialog(screen);
   return withoutLayout(text.slice(text.indexOf('Run `')));
 };
@@ -28,7 +29,7 @@ const runAdHocCommand = async (screen: Screen, line: string): Promise<string> =>
 it('an ad hoc command runs during an outage, and groups the nodes by output and exit code', async () => {
   const { screen, audit } = await openSimulated({ ...SMALL_TERMINAL, scenario: 'quorum-loss' });
   await screen.until(LOST_QUORUM);
-  const line = `echo ${'x'.repeat(80)} >/dev/null; uname -r; systemctl is-active chainfire >/dev/null`;
+  const line = `echo ${'x'.repeat(80)} >/dev/null; /bin/uname -r; systemctl is-active chainfire >/dev/null`;
   const confirmation = await runAdHocCommand(screen, line);
   expect(confirmation).toMatch(/effect of this command is unknown.*node\[01-03\], all at once/u);
   expect(confirmation).not.toMatch(/restart|quorum|impact/u);
@@ -69,10 +70,26 @@ it('runs nothing if the command is empty or too long, or the confirmation text i
   const { screen, clock } = simulation;
   expect(await screen.press('!', 'enter')).toContain('Type a command first');
   expect(await screen.press('x'.repeat(1001), 'enter')).toContain('at most 1000 characters');
-  await screen.press('esc', '!', 'uname', 'enter');
+  await screen.press('esc', '!', 'uname >kernel', 'enter');
   await clock.advance(2000);
   expect(await screen.press('ctrl-y')).toMatch(/type "3 nodes"/iu);
   expectNoActionRan(simulation);
+});
+
+it('a command that only reads needs no typed name, and is audited like any other', async () => {
+  const { screen, audit } = await openSimulated(SMALL_TERMINAL);
+  const confirmation = await runAdHocCommand(screen, 'uname -r');
+  expect(confirmation).toContain('only reads');
+  expect(confirmation).not.toMatch(/Type "|unknown/u);
+  await screen.until(/node\[01-03\] \(3\): exit 0/u, 1000);
+  expect(audit().filter(({ phase }) => phase === 'intent')).toHaveLength(3);
+});
+
+it('a new filter replaces the old one, which the up arrow recalls', async () => {
+  const { screen } = await openSimulated(SMALL_TERMINAL);
+  await screen.press('/', 'node02', 'enter');
+  expect(await screen.press('/', 'node03', 'enter', '!')).toContain('Run a command on node03');
+  expect(await screen.press('esc', '/', 'up', 'up', 'enter', '!')).toContain('Run a command on node02');
 });
 
 it('skips nodes that the filter hides, and rejects a pasted command that contains a tab', async () => {

@@ -8,6 +8,7 @@ import { localRunningRollouts } from '../../actions.ts';
 import { isUnfolded, matrixRows } from '../../boot.ts';
 import { blindSpotListOf } from '../../derived.ts';
 import { withDialog } from '../../dialog.ts';
+import { withHistoryEntry } from '../../input-history.ts';
 import { canUnfold, foldSelectedRow, moveColumn, sortByNext } from '../../move.ts';
 import { selectNextProblem } from '../../next-problem.ts';
 import { replaceTop, withEffect, withTerminalHandover, withTopView, withUi } from '../../outcome.ts';
@@ -118,7 +119,10 @@ export const BROWSING_KEYS = [
     title: 'filter',
     help: 'Show only rows that contain every word you type. A port finds its service, and "restart" or "reboot" finds what needs one.',
     footer: true,
-    run: (state) => withUi(state, { filter: { ...state.ui.filter, editing: true } }),
+    run: (state) =>
+      withUi(withHistoryEntry(state, 'search', state.ui.filter.text), {
+        filter: { text: '', editing: true },
+      }),
   },
   {
     chords: ['O'],

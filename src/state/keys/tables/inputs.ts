@@ -14,7 +14,7 @@ import {
   withDialog,
 } from '../../dialog.ts';
 import { droppableFixDialog, fixWithoutSelectedStep, selectNextFixStep } from '../../fix-dialog.ts';
-import { recallCommand } from '../../input-history.ts';
+import { olderSearch, recallCommand } from '../../input-history.ts';
 import { withPlanRequest, withUi } from '../../outcome.ts';
 import { reloadAlternative } from '../../rollouts.ts';
 import { editText } from '../../text-input.ts';
@@ -255,6 +255,15 @@ export const TYPING_KEYS = [
     help: 'Clear the filter.',
     footer: true,
     run: (state) => withUi(state, { filter: { text: '', editing: false } }),
+  },
+  {
+    chords: ['up'],
+    command: 'text-older',
+    scopes: ['filter', 'logs-search'],
+    title: 'history',
+    help: 'Recall the filter or search that this one replaces, and then older ones.',
+    footer: ({ ui }) => ui.history.search.length > 0,
+    run: (state) => editText(state, (text) => olderSearch(state, text)),
   },
   {
     chords: ['backspace', 'delete'],

@@ -7,6 +7,7 @@ import { nextPriority } from '../../../logs/filter-rows.ts';
 import { SEARCH_HOURS } from '../../../logs/log-types.ts';
 import { rowLine } from '../../../logs/text.ts';
 import { plural } from '../../../model/text/phrases.ts';
+import { withHistoryEntry } from '../../input-history.ts';
 import {
   clearLogSearch,
   findMatch,
@@ -85,7 +86,8 @@ export const LOGS_KEYS = [
     title: 'search',
     help: `Search with a regular expression, and go to the last match. The nodes add the older matches of the last ${SEARCH_HOURS} hours. A part that begins with ! hides the lines that match it, as in \`5\\d\\d !health\`. \`@03:10\` goes to that time.`,
     footer: true,
-    run: (state, logs) => withLogs(state, { search: { ...logs.search, typing: true } }),
+    run: (state, { search }) =>
+      withLogs(withHistoryEntry(state, 'search', search.text), { search: { text: '', typing: true } }),
   }),
   logsKey({
     chords: ['n'],
