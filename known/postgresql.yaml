@@ -14,6 +14,46 @@ blindSpots:
     whether it accepts clients is unknown, so only its port is checked. Remedy: let pg_hba.conf ask the user
     plasmatop for a password; then run "plasmatop discover"
 limitations: how far a replica that receives WAL lags behind
+inspections:
+  user: postgres
+  check: clients
+  replication:
+    - psql
+    - -XAtw
+    - --port={port}
+    - >-
+      --command=select format('This is a primary. Connected replicas: %s.',
+      (select count(*) from pg_stat_replication)) where not pg_is_in_recovery()
+    - >-
+      --command=select format('This is a replica. It %s. Its newest transaction is %s.',
+      coalesce((select format('is %s from %s', status, sender_host) from pg_stat_wal_receiver), 'receives nothing'),
+      coalesce(round(extract(epoch from now() - pg_last_xact_replay_timestamp())::numeric, 1) || ' s old', 'not known'))
+      where pg_is_in_recovery()
+    - >-
+      --command=select format('Replica %s: %s, %s, %s behind, lag %s',
+      coalesce(host(client_addr), 'on this node'), state, sync_state,
+      pg_size_pretty(case when pg_is_in_recovery() then pg_last_wal_replay_lsn() else pg_current_wal_lsn() end - replay_lsn),
+      coalesce(round(extract(epoch from replay_lag)::numeric, 3) || ' s', 'not measured'))
+      from pg_stat_replication
+    - >-
+      --command=select format('Slot %s: %s, keeps %s of WAL', slot_name, case when active then 'in use' else 'unused' end,
+      pg_size_pretty(coalesce(
+      case when pg_is_in_recovery() then pg_last_wal_replay_lsn() else pg_current_wal_lsn() end - restart_lsn, 0)))
+      from pg_replication_slots
+  queries:
+    - psql
+    - -XAtw
+    - --port={port}
+    - >-
+      --command=select format('Connections: %s of %s. Open transactions: %s.',
+      count(*), current_setting('max_connections'), count(xact_start))
+      from pg_stat_activity where backend_type = 'client backend' and pid <> pg_backend_pid()
+    - >-
+      --command=select format('%s  pid %s  %s@%s  %s%s  %s', (now() - xact_start)::interval(0), pid,
+      usename, datname, state, ', blocked by pid ' || nullif(array_to_string(pg_blocking_pids(pid), ', '), ''),
+      left(regexp_replace(query, '\s+', ' ', 'g'), 300))
+      from pg_stat_activity where backend_type = 'client backend' and pid <> pg_backend_pid()
+      and xact_start < now() order by xact_start limit 30
 # With update_process_title=off, a replica has no role and nothing is a fault.
 titles:
   program: postgres

@@ -255,6 +255,13 @@ const actionsText = ({
     .filter(Boolean)
     .join(' ') || undefined;
 
+const inspectionsText = ({ inspections }: KnownSoftware): string | undefined => {
+  if (inspections === undefined) return undefined;
+  const { user, check: _check, ...commands } = inspections;
+  const names = Object.keys(commands).map((name) => code(`:${name}`));
+  return `${names.join(' and ')}, [through sudo](rights.md#inspections) as the account ${code(user)}.`;
+};
+
 const factsOf = (software: KnownSoftware): readonly (readonly [label: string, text: string])[] => {
   const { units, programs, tested, limitations } = software;
   const checks = checkItems(software);
@@ -273,6 +280,7 @@ const factsOf = (software: KnownSoftware): readonly (readonly [label: string, te
     'Down on all members': bootstrapText(software),
     'Depends on': needsText(software),
     Actions: actionsText(software),
+    Inspections: inspectionsText(software),
     Setup: setupText(software),
     'Cannot see': limitations && `${limitations}.`,
   };

@@ -64,7 +64,8 @@ export const effectHandlers = (parts: EffectParts): EffectHandlers<AppEffectKind
       // Nodes that still wait for their turn are not asked for a page that is closed.
       const connectionWhileOpen = (node: NodeName) =>
         isRemotePageOpen(store.getState(), request) ? connections()?.connection(node) : undefined;
-      const lines = await readPage(request, store.getState().cluster, connectionWhileOpen);
+      const { cluster } = store.getState();
+      const lines = await readPage(request, cluster, connectionWhileOpen, session().sudoMode);
       store.dispatch({ kind: 'remote-page', remotePage: { request, lines } });
     },
     'read-journals': () => session().collectEvents(),

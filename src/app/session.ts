@@ -24,6 +24,7 @@ import type { CancelTimer, Clock } from '../lib/clock.ts';
 import { watchFiles } from '../lib/file-watch.ts';
 import type { Action, Plan } from '../model/action.ts';
 import { isAdHoc } from '../model/actions/custom-command.ts';
+import type { SudoMode } from '../model/actions/verbs.ts';
 import { isGoodOutcome } from '../model/actions/verbs.ts';
 import type { NodeName } from '../model/inventory.ts';
 import { unitOn } from '../model/lookup.ts';
@@ -183,11 +184,10 @@ export const createSession = ({
     tickMs: tickMsFor(tasks.checkCount, poll.intervalMs),
   });
 
-  const rootAccessWith = (input: string | undefined): RootAccess | undefined => {
-    if (policy.readOnly) return undefined;
-    if (!ssh.sudo) return { mode: 'none' };
-    return { mode: ssh.sudoNeedsPassword ? 'asks' : 'silent', input };
-  };
+  const modeWithSudo: SudoMode = ssh.sudoNeedsPassword ? 'asks' : 'silent';
+  const sudoMode: SudoMode = ssh.sudo ? modeWithSudo : 'none';
+  const rootAccessWith = (input: string | undefined): RootAccess | undefined =>
+    policy.readOnly ? undefined : { mode: sudoMode, input };
   const startBalancerReadings = (plans: readonly Plan[], sudoInput?: string): readonly NodeReading[] => {
     const request = { plans, rootAccess: rootAccessWith(sudoInput) };
     const changes = plans.flatMap((plan) => plan.changes);
@@ -394,6 +394,8 @@ export const createSession = ({
       if (text === undefined) await observeAudit();
       else onProblem(text);
     },
+    /** How a command becomes root on the nodes. */
+    sudoMode,
     /** Runs the collectors whose data only the events view shows. */
     collectEvents: () => {
       for (const { name } of inventory.nodes) tasks.fire(name, 'events');

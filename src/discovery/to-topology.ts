@@ -4,7 +4,7 @@
  */
 
 import type { NodeEntry } from '../config/schema.ts';
-import { safetyTraitsOf } from '../config/topology/known-software.ts';
+import { inheritedTraitsOf } from '../config/topology/known-software.ts';
 import { type LoadedTopology, loadTopology } from '../config/topology/load.ts';
 import { unreadText } from '../facts/unreadable-observations.ts';
 import { tryRead } from '../lib/try-read.ts';
@@ -54,14 +54,14 @@ const loadTopologyCached = (text: string): LoadedTopology => {
 };
 
 /** The loader recognises software only by the name of its unit, whereas discovery has also seen its program. */
-const withSafetyTraits = ({ services }: Topology, { draft }: DiscoveryResult): Topology['services'] => {
+const withInheritedTraits = ({ services }: Topology, { draft }: DiscoveryResult): Topology['services'] => {
   const softwareByName = new Map(draft.services.map(({ name, software }) => [name, software]));
   return services.map((service) => {
     const software = softwareByName.get(service.name);
-    const traits = safetyTraitsOf(software);
+    const traits = inheritedTraitsOf(software);
     if (!isContainer(service.unit)) return { ...traits, ...service };
     // The files of a container cannot be read or tested from its node, but its processes can be seen.
-    const { proxySyntax: _syntax, configTest: _test, ...containerTraits } = traits;
+    const { proxySyntax: _syntax, configTest: _test, inspections: _inspections, ...containerTraits } = traits;
     return { ...containerTraits, ...(software?.titles && { titles: software.titles }), ...service };
   });
 };
@@ -84,7 +84,7 @@ export const toDiscoveredTopology = (discovery: DiscoveryResult): DiscoveredTopo
   return {
     topology: {
       ...loaded.topology,
-      services: withSafetyTraits(loaded.topology, discovery),
+      services: withInheritedTraits(loaded.topology, discovery),
       isDiscovered: true,
       ...(entryPoints.length > 0 && { entryPoints }),
       ...(hasUnprobedServices(discovery) && { isProbingPorts: true }),

@@ -4,7 +4,7 @@
 
 import type { CustomCommand } from './actions/custom-command.ts';
 
-export type RemotePageKind = 'differences' | 'unit' | 'unit-file' | 'output';
+export type RemotePageKind = 'differences' | 'unit' | 'unit-file' | 'output' | 'inspection';
 
 /** One sanitised line of a page. */
 export type RemotePageLine = {
@@ -16,13 +16,13 @@ export type RemotePageLine = {
 
 export type RemotePageRequest = {
   readonly kind: RemotePageKind;
-  /** For `output`, the command and its nodes: "uptime on 3 nodes". For `unit`, the unit's name. */
+  /** For `output` and `inspection`, the command and its nodes: "uptime on 3 nodes". For `unit`, the unit's name. */
   readonly service: string;
   /** Undefined for the service as a whole. */
   readonly node: string | undefined;
   /** Only for the `output` of an ad hoc command: the object in its plan, by which its action finds this page. */
   readonly adHocCommand?: CustomCommand;
-  /** Only for the `output` of a command that changes nothing. An ad hoc command runs as an action instead. */
+  /** For an `inspection`, and the `output` of a command that changes nothing. An ad hoc command is an action instead. */
   readonly run?: { readonly customCommand: CustomCommand; readonly nodes: readonly string[] };
 };
 

@@ -11,6 +11,7 @@ const TITLES: Readonly<Record<RemotePageKind, string>> = {
   'unit-file': 'The unit file of',
   unit: 'The unit',
   output: 'Output of',
+  inspection: 'The',
 };
 
 const TONES: Readonly<Record<NonNullable<RemotePageLine['as']>, Tone>> = {

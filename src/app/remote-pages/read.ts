@@ -1,4 +1,4 @@
-/** Reads the lines of a page from the nodes, as the ssh account. A new page needs a kind, a reader here, and a key. */
+/** Reads the lines of a page from the nodes. A new page needs a kind, a reader here, and a key. */
 
 import PQueue from 'p-queue';
 import { captureLimits, outputOf } from '../../act/run/command-output.ts';
@@ -7,6 +7,7 @@ import {
   type CustomCommand,
   timeLimitedArgv,
 } from '../../model/actions/custom-command.ts';
+import type { SudoMode } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { isContainer } from '../../model/containers.ts';
 import type { NodeName } from '../../model/inventory.ts';
@@ -18,6 +19,7 @@ import { catCommand, readText, statusCommand } from '../../observe/collect/read-
 import { shellOn } from '../../observe/collect/shell.ts';
 import { lowPriority } from '../../observe/ssh/low-priority.ts';
 import type { SshConnection } from '../../observe/ssh/types.ts';
+import { asRoot } from '../../observe/sudo/as-root.ts';
 import { groupedOutput, redactedLines } from './command-output.ts';
 import { note, patchLines, readDifferences } from './differences.ts';
 
@@ -25,6 +27,7 @@ type Reader = (
   request: RemotePageRequest,
   cluster: Cluster,
   connectionTo: (node: NodeName) => SshConnection | undefined,
+  sudo?: SudoMode,
 ) => Promise<readonly RemotePageLine[]>;
 
 const LINE_CHARS = 2000;
@@ -114,42 +117,75 @@ const readUnitFile: Reader = async (request, cluster, connectionTo) => {
 const NODES_AT_ONCE = 32;
 
 const runOn = async (
+  connection: SshConnection,
   command: CustomCommand,
-  node: NodeName,
-  connection: SshConnection | undefined,
+  argv = timeLimitedArgv(command),
 ): Promise<CommandOutput> =>
-  connection === undefined
-    ? { node, end: 'no ssh connection', text: '' }
-    : outputOf(
-        command,
-        node,
-        await lowPriority(connection).run(timeLimitedArgv(command), captureLimits(command)),
-      );
+  outputOf(command, connection.node, await lowPriority(connection).run(argv, captureLimits(command)));
+
+/** Runs `read` on each of the nodes, and groups equal outputs. */
+const readOnNodes = async (
+  nodes: readonly NodeName[],
+  cluster: Cluster,
+  connectionTo: (node: NodeName) => SshConnection | undefined,
+  read: (connection: SshConnection) => Promise<CommandOutput>,
+): Promise<readonly RemotePageLine[]> => {
+  const readOn = async (node: NodeName): Promise<CommandOutput> => {
+    const connection = isSshUp(cluster, node) ? connectionTo(node) : undefined;
+    return connection ? read(connection) : { node, end: 'no ssh connection', text: '' };
+  };
+  const queue = new PQueue({ concurrency: NODES_AT_ONCE });
+  return groupedOutput(await queue.addAll(nodes.map((node) => () => readOn(node))));
+};
 
 /** Runs a read-only command that the operator has configured. */
 const readOutput: Reader = async ({ run }, cluster, connectionTo) => {
   if (run === undefined) return [];
-  const outputs = await new PQueue({ concurrency: NODES_AT_ONCE }).addAll(
-    run.nodes.map(
-      (node) => () => runOn(run.customCommand, node, isSshUp(cluster, node) ? connectionTo(node) : undefined),
-    ),
+  const lines = await readOnNodes(run.nodes, cluster, connectionTo, (connection) =>
+    runOn(connection, run.customCommand),
   );
-  return [note(remoteCommand(run.customCommand.run)), ...groupedOutput(outputs)];
+  return [note(remoteCommand(run.customCommand.run)), ...lines];
 };
+
+const WITHOUT_ROOT: Readonly<Record<SudoMode, string>> = {
+  none: 'This needs root, and ssh.sudo is off.',
+  asks: 'This needs sudo without a password, and ssh.sudoNeedsPassword is set.',
+  silent: 'This needs root, or sudo for every command without a password. See docs/rights.md.',
+};
+
+const inspect = async (
+  connection: SshConnection,
+  command: CustomCommand,
+  mode: SudoMode,
+): Promise<CommandOutput> => {
+  const rootCommand = await asRoot(shellOn(lowPriority(connection)), timeLimitedArgv(command), { mode });
+  if ('argv' in rootCommand) return runOn(connection, command, rootCommand.argv);
+  const text = rootCommand.isUnanswered ? rootCommand.problem : WITHOUT_ROOT[mode];
+  return { node: connection.node, end: 'not run', text };
+};
+
+/** Runs a command that only reads, as root. */
+const readInspection: Reader = async ({ run }, cluster, connectionTo, sudo = 'none') =>
+  run === undefined
+    ? []
+    : readOnNodes(run.nodes, cluster, connectionTo, (connection) =>
+        inspect(connection, run.customCommand, sudo),
+      );
 
 const READERS: Readonly<Record<RemotePageKind, Reader>> = {
   differences: readDifferences,
   'unit-file': readUnitFile,
   unit: readUnit,
   output: readOutput,
+  inspection: readInspection,
 };
 
 /** The length of a page is limited because all its lines are rendered, including those scrolled out of view. */
 const LINES_MAX = 500;
 
-/** Reads the page of any kind. Never rejects: an error becomes a line of the page. */
-export const readPage: Reader = async (request, cluster, connectionTo) => {
-  const lines = await READERS[request.kind](request, cluster, connectionTo).catch(() => [
+/** Reads the page of any kind. `sudo` is how an inspection becomes root. Never rejects: an error becomes a line. */
+export const readPage: Reader = async (request, cluster, connectionTo, sudo) => {
+  const lines = await READERS[request.kind](request, cluster, connectionTo, sudo).catch(() => [
     { text: 'The answers of the nodes could not be read.' },
   ]);
   const omittedCount = lines.length - LINES_MAX;

@@ -10,6 +10,7 @@ import { bootstrapBlock } from '../../model/bootstrap.ts';
 import { formatProblems, type Problem } from '../../model/config-problem.ts';
 import { configTestBlock } from '../../model/config-test.ts';
 import { isContainer } from '../../model/containers.ts';
+import { inspectionsBlock } from '../../model/inspections.ts';
 import type { Service } from '../../model/topology.ts';
 import { impactBlock, quorumBlock } from '../../model/topology-blocks.ts';
 import { titleRulesBlock } from '../../model/unit-internals.ts';
@@ -80,6 +81,8 @@ const knownSchema = strict({
   configTest: z
     .union([z.literal(false), configTestBlock(VALUE_SCHEMAS, SETTING_SCHEMAS.regularExpression)])
     .exactOptional(),
+  /** The commands behind `:replication` and `:queries`. They must only read. */
+  inspections: inspectionsBlock(VALUE_SCHEMAS).exactOptional(),
   /** A reload ends no open request, and after an error the program keeps running with its old configuration. */
   keepsOldConfiguration: z.boolean().exactOptional(),
   /** The program belongs to the operating system. Its description is used for actions, and not for discovery. */
@@ -290,12 +293,13 @@ export const knownSoftware = (unit: string, program = ''): KnownSoftware | undef
   return base ? mergedVariants.get(match)?.get(base) : match;
 };
 
-/** The fields that a service inherits from its software, and that decide which actions on it are safe. */
-export const safetyTraitsOf = (software: KnownSoftware | undefined): Partial<Service> => ({
+/** The fields that a service inherits from its software, and that its actions and inspections need. */
+export const inheritedTraitsOf = (software: KnownSoftware | undefined): Partial<Service> => ({
   ...(software?.interchangeable && { interchangeable: true }),
   ...(software?.configuration && { proxySyntax: software.configuration }),
   ...(software?.replication === 'async' && { supportsReplicas: true }),
   ...(software?.configTest && { configTest: software.configTest }),
+  ...(software?.inspections && { inspections: software.inspections }),
   ...(software?.keepsOldConfiguration && { keepsOldConfiguration: true }),
   ...(software?.toleratesRestart && { toleratesRestart: true }),
 });

@@ -3,7 +3,7 @@ import type { Problem } from '../../model/config-problem.ts';
 import { isDispensable, isFolded } from '../../model/topology/graph.ts';
 import { hasUnit } from '../../model/topology/service-units.ts';
 import { type Level, type Service, SYSTEM_LEVEL, type Topology } from '../../model/topology.ts';
-import { knownSoftware, safetyTraitsOf, systemSoftware } from './known-software.ts';
+import { inheritedTraitsOf, knownSoftware, systemSoftware } from './known-software.ts';
 import { type LoadFailure, loadFailure, parseYaml } from './parse-yaml.ts';
 import { checkReferences } from './references.ts';
 import { type ParsedService, type ParsedTopology, topologySchema } from './schema.ts';
@@ -89,7 +89,7 @@ const completeTopology = (parsedTopology: ParsedTopology): Topology => {
   const services = parsedTopology.services.map((service) => {
     const software = knownSoftware(service.unit);
     return {
-      ...safetyTraitsOf(software ?? (service.system ? systemSoftware(service.unit) : undefined)),
+      ...inheritedTraitsOf(software ?? (service.system ? systemSoftware(service.unit) : undefined)),
       ...service,
       ...(software?.titles && { titles: software.titles }),
       ...(software?.bootstrap && { bootstrap: software.bootstrap }),

@@ -6,7 +6,9 @@
 import { pause } from '../../lib/pause.ts';
 import type { JournalRecord } from '../../logs/journal-record.ts';
 import { parseSudoCalls } from '../../logs/sudo-commands.ts';
+import { isReadingCommand } from '../../model/actions/reading-commands.ts';
 import { mentionsAnyUnit } from '../../model/change-subjects.ts';
+import { isInspection } from '../../model/inspections.ts';
 import type { Change, Changes } from '../../model/node-changes.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { remoteSequence } from '../../model/text/shell-quote.ts';
@@ -191,14 +193,8 @@ const parseUnitStarts = (records: Records): NonNullable<Changes['starts']> => {
   });
 };
 
-/** Commands that only read, as the console's own do. `list` is what `sudo -l` logs. */
-const READ_ONLY_COMMANDS = [
-  'list|validate|true|id',
-  'journalctl|dmesg|cat|less|more|head|tail|grep',
-  'ls|stat|du|df|ps|ss|lsof|h?top',
-  String.raw`systemctl (?:status|show|cat|is-\w+|list-[\w-]+)`,
-];
-const READ_ONLY = new RegExp(`^(?:${READ_ONLY_COMMANDS.join('|')})(?:[ /]|$)`, 'u');
+/** These commands can change something, but are hardly ever used for that. `list` is what `sudo -l` logs. */
+const MOSTLY_READING = /^(?:list|validate|journalctl|dmesg|less|more|ss|h?top)(?:[ /]|$)/u;
 /** A test of a configuration changes nothing either. */
 const CONFIG_TEST = /^\S*\/(?:(?:nginx|apache2?ctl|httpd|sshd|php-fpm[\d.]*) -t|haproxy -c)(?: |$)/u;
 
@@ -207,7 +203,12 @@ const parseSudoCommands = (records: Records): readonly Change[] =>
     const [path = '', ...args] = command.split(' ');
     const program = path.startsWith('/') ? path.slice(path.lastIndexOf('/') + 1) : path;
     const line = sanitiseLine(withoutSecrets(program, args), TEXT_CHARS);
-    const isNoChange = READ_ONLY.test(line) || CONFIG_TEST.test(command) || isRuntimeClient(command);
+    const isNoChange =
+      isReadingCommand([program, ...args]) ||
+      MOSTLY_READING.test(line) ||
+      CONFIG_TEST.test(command) ||
+      isRuntimeClient(command) ||
+      isInspection([program, ...args]);
     return isNoChange ? [] : [{ kind: 'sudo', atMs, who: user, command: line }];
   });
 

@@ -18,6 +18,7 @@ import { BROWSING_KEYS } from './tables/browsing.ts';
 import { customCommandBinding } from './tables/custom-commands.ts';
 import { GLOBAL_KEYS, LOG_IN_KEY } from './tables/global.ts';
 import { DIALOG_KEYS, PALETTE_KEYS, TYPING_KEYS } from './tables/inputs.ts';
+import { INSPECTION_KEYS } from './tables/inspections.ts';
 import { LOGS_KEYS } from './tables/logs.ts';
 
 const ROWS = [
@@ -27,6 +28,7 @@ const ROWS = [
   ...ACTION_KEYS,
   ...LOGS_KEYS,
   ...BROWSING_KEYS,
+  ...INSPECTION_KEYS,
   ...RARE_ACTION_KEYS,
   ...TYPING_KEYS,
   ...GLOBAL_KEYS,

@@ -9,6 +9,7 @@ import { changeText } from '../../../../src/diagnose/clues/changes.ts';
 import { changeEvents } from '../../../../src/history/incident/change-events.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import { parseRecords } from '../../../../src/logs/journal-record.ts';
+import { INSPECTION_MARK } from '../../../../src/model/inspections.ts';
 import { changesCollector, parseNodeChanges } from '../../../../src/observe/software/changes.ts';
 import { withoutSecrets } from '../../../../src/observe/sudo/sudo-arguments.ts';
 import { sudoLogCollector } from '../../../../src/observe/sudo/sudo-log.ts';
@@ -117,7 +118,7 @@ it.each([
   ],
   ['service nginx login hunter2', 'service nginx …'],
   ['service nginx restart hunter2', 'service nginx restart …'],
-  ['echo /hunter2+abc', 'echo …'],
+  ['printf /hunter2+abc', 'printf …'],
   ['snap set vault token hunter2', 'snap set …'],
   ['systemctl stop --message hunter2 nginx', 'systemctl stop …'],
   ['pkill -f hunter2', 'pkill …'],
@@ -128,6 +129,14 @@ it.each([
   const sudo = recordedOutputs.sudo.replace('systemctl reload nginx', line);
   expect(parseChangesWith({ sudo })).toContainEqual(expect.objectContaining({ command }));
 });
+
+it.each(['docker ps', 'journalctl --after-cursor x', `timeout 10 sh -c x ${INSPECTION_MARK} du`])(
+  'does not list the sudo command %s as a change',
+  (line) => {
+    const sudo = recordedOutputs.sudo.replace('systemctl reload nginx', line);
+    expect(parseChangesWith({ sudo })).toHaveLength(parseChangesWith({}).length - 1);
+  },
+);
 
 it('keeps earlier file changes if find is killed, and distinguishes a journal timeout from a missing journal', async () => {
   const runResult = (stdout: string, exitCode = 0) => ({ ok: true, stdout, exitCode, stderr: '' });

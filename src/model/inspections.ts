@@ -1,0 +1,72 @@
+/**
+ * Defines inspections: commands that only read, need root, and run only when the operator asks for them. They
+ * answer the questions that watching cannot, because it has no root. Those of a program are in its file in `known/`.
+ */
+
+import * as z from 'zod';
+import type { CustomCommand } from './actions/custom-command.ts';
+import type { Shape } from './schema.ts';
+import type { ValueSchemas } from './topology-blocks.ts';
+
+/** Builds the schema of a program's inspections. In their arguments, `{port}` stands for the service's port. */
+export const inspectionsBlock = ({ text, block }: ValueSchemas) =>
+  block({
+    /** The account that runs them. */
+    user: text,
+    /** The id of the check that has the port, for a service whose checks use several ports. */
+    check: text.exactOptional(),
+    /** Prints the role of this instance, and how far its replicas are behind. */
+    replication: z.array(text).exactOptional(),
+    /** Prints the running queries, and what blocks them. */
+    queries: z.array(text).exactOptional(),
+  });
+export type Inspections = Shape<ReturnType<typeof inspectionsBlock>>;
+export type InspectionName = Exclude<keyof Inspections, 'user' | 'check'>;
+
+/** An argument of each inspection, by which it is recognised in sudo's log. */
+export const INSPECTION_MARK = 'plasmatop-inspection';
+
+/** Whether a command in sudo's log is an inspection, with its time limit. Anybody who may use sudo can imitate one. */
+export const isInspection = ([program, ...args]: readonly string[]): boolean =>
+  program === 'timeout' && args.includes(INSPECTION_MARK);
+
+const inspection = (name: string, run: readonly string[], timeoutMs: number): CustomCommand => ({
+  name,
+  services: [],
+  // Another account may not enter the home folder of the ssh account, and programs complain about that.
+  run: ['sh', '-c', 'cd / && exec "$@"', INSPECTION_MARK, ...run],
+  changes: false,
+  oneNode: false,
+  reboots: false,
+  timeoutMs,
+});
+
+const QUERY_TIMEOUT_MS = 10_000;
+
+/** Returns the command of a program's inspection, to be run as root. `port` is the port of the service. */
+export const programInspection = (
+  name: InspectionName,
+  inspections: Inspections,
+  port: number,
+): CustomCommand => {
+  const args = (inspections[name] ?? []).map((arg) => arg.replaceAll('{port}', String(port)));
+  return inspection(name, ['runuser', '-u', inspections.user, '--', ...args], QUERY_TIMEOUT_MS);
+};
+
+const DU_LIMIT_S = 45;
+const LARGEST_FOLDERS = 15;
+const LOCAL_DISKS = 'df -l -x tmpfs -x devtmpfs -x overlay -x squashfs -x efivarfs';
+
+/** du has a limit of its own, so that the sizes which it has found by then are still sorted and shown. */
+const DISK_USAGE_SCRIPT = [
+  'renice -n 19 -p $$ >/dev/null 2>&1; ionice -c 3 -p $$ 2>/dev/null',
+  `${LOCAL_DISKS} -h --output=target,size,used,avail,pcent,ipcent 2>/dev/null`,
+  'echo; echo "The largest folders:"',
+  `{ { echo /; ${LOCAL_DISKS} --output=target 2>/dev/null | tail -n +2; } | sort -u | ` +
+    `timeout ${DU_LIMIT_S} xargs -d '\\n' -n 1 du -xh -d 4 2>/dev/null`,
+  `[ $? != 124 ] || echo "This list is incomplete, because counting took more than ${DU_LIMIT_S} s." >&2; } | ` +
+    `sort -rh | head -n ${LARGEST_FOLDERS}`,
+].join('; ');
+
+/** Prints how full the local file systems are, and their largest folders. */
+export const DISK_USAGE = inspection('disk usage', ['sh', '-c', DISK_USAGE_SCRIPT], (DU_LIMIT_S + 15) * 1000);

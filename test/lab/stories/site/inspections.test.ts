@@ -1,0 +1,47 @@
+/** Tests the commands that read as root when the operator asks: `:replication`, `:queries` and `:disk usage`. */
+
+import { expect, it } from 'vitest';
+import { paletteKeys } from '../../../helpers/keys.ts';
+import { healthyPattern } from '../../../helpers/screen-text.ts';
+import { operatorWithoutConfig, sh } from '../../hosts.ts';
+
+const psql = (statements: string): string => `runuser -u postgres -- psql -Xq -c "${statements}"`;
+
+it('shows the lag of a replica, a blocked query and a large folder, once the account has sudo', async () => {
+  const operator = operatorWithoutConfig();
+  const session = await operator.open(120, 50);
+  await session.until(healthyPattern({ nodes: 3 }));
+  await session.press(...paletteKeys('replication'));
+  await session.until(/node\[02-03\] \(2\): not run\s+This needs root/u);
+
+  for (const node of ['node02', 'node03'] as const)
+    await sh(node, "echo 'ops ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/all");
+  await sh('node02', psql('select pg_wal_replay_pause()'));
+  await sh('node03', psql('create table filler as select generate_series(1, 200000) as n'));
+  await session.press('esc', ...paletteKeys('replication'));
+  await session.until(
+    /node02 \(1\): exit 0\s+This is a replica\. It is streaming.*This is a primary.*: streaming, async, \d+ [kM]B behind/su,
+  );
+  await sh('node02', psql('select pg_wal_replay_resume()'));
+
+  const lock = 'begin; lock table filler; select pg_sleep(600)';
+  const waitForRows = (condition: string, count: number) =>
+    `until [ "$(${psql(`select count(*) from pg_locks where relation = 'filler'::regclass and ${condition}`)} -At)" = ${count} ]; do sleep 0.1; done`;
+  await sh('node03', `systemd-run -q ${psql(lock)}; ${waitForRows('granted', 1)}`);
+  await sh('node03', `systemd-run -q ${psql('table filler')}; ${waitForRows('not granted', 1)}`);
+  await session.press('esc', ...paletteKeys('queries'));
+  await session.until(/pid (\d+) .*lock table filler.*blocked by pid \1 +table filler/su);
+
+  await sh('node03', 'mkdir -m 700 /srv/dumps && head -c 900M /dev/zero >/srv/dumps/old');
+  await session.press('esc', '2', 'G', ...paletteKeys('disk usage'));
+  await session.until(/disk usage on node03.*Use%.*largest folders:.*90\dM +\/srv\/dumps/su);
+  await sh('node03', 'rm -r /srv/dumps');
+
+  // A later console reads sudo's log anew, and must not list the inspections as changes.
+  await sh('node03', 'runuser -u ops -- sudo touch /run/changed');
+  const laterSession = await operator.open(120, 90);
+  await laterSession.until(/3 nodes/u);
+  await laterSession.press('4', '/', 'sudo', 'enter');
+  await laterSession.until(/ops ran sudo touch/u);
+  expect(laterSession.text().match(/ops ran sudo \w+/gu)).toEqual(['ops ran sudo touch']);
+});
