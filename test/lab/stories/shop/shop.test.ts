@@ -234,7 +234,8 @@ describe('the console on a cluster without a topology file', () => {
     const alarms = new Set<string>();
     let hasEnded = false;
     const frameWatcher = session.until((text) => {
-      for (const alarm of text.match(/(?:PostgreSQL|Patroni|HAProxy) (?:is|has) .*/gi) ?? [])
+      // The old primary does fail its check for a moment. The header says so, as a sign that is not yet an alarm.
+      for (const alarm of text.match(/(?<!A check of )(?:PostgreSQL|Patroni|HAProxy) (?:is|has) .*/gi) ?? [])
         alarms.add(alarm);
       return hasEnded;
     });
