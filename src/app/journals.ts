@@ -29,8 +29,9 @@ const nodeOf = ({ subject }: ClusterEvent): NodeName | undefined => {
 export type Journals = ReturnType<typeof createJournals>;
 
 /**
- * Reads no journal until `read` is first called. From then on the history of each node is read once, when it is
- * connected. Its sudo log is read at each `read`, and whenever the node has a new event while the events view is open.
+ * Reads no journal until `read` is first called. From then on the history of each node is read once for each
+ * topology, when the node is connected. Its sudo log is read at each `read`, and whenever the node has a new event
+ * while the events view is open.
  */
 export const createJournals = ({ store, config, collect }: Pick<App, 'store' | 'config' | 'collect'>) => {
   const journalReads = new Map<NodeName, Promise<void>>();
@@ -40,10 +41,10 @@ export const createJournals = ({ store, config, collect }: Pick<App, 'store' | '
   let isActive = false;
 
   const readJournal = async (name: NodeName): Promise<void> => {
-    const { journal } = await collect(name, 'past', { withinMs: HISTORY_MS });
     const { topology, inventory } = config();
+    const { journal } = await collect(name, 'past', { withinMs: HISTORY_MS });
     const node = nodeByName(inventory, name);
-    if (!isActive || node === undefined) return;
+    if (!isActive || node === undefined || topology !== config().topology) return;
     if (journal === undefined) {
       unreadableNodes.push(name);
       return;
@@ -99,6 +100,11 @@ export const createJournals = ({ store, config, collect }: Pick<App, 'store' | '
   };
   const unsubscribe = store.subscribe((state, before) => {
     if (!isActive) return;
+    if (state.topology !== before.topology) {
+      // The history is read again with the next change of the state, by when the new services are being polled.
+      journalReads.clear();
+      return;
+    }
     const lastSeq = before.events[0]?.seq ?? 0;
     const hasNewVisibleEvents = topFrame(state.ui).view === 'events' && state.events !== before.events;
     const changedNodes = hasNewVisibleEvents

@@ -47,7 +47,7 @@ import { waitAtMost } from '../observe/ssh/wait.ts';
 import type { RootAccess } from '../observe/sudo/as-root.ts';
 import type { EffectOf } from '../state/effects.ts';
 import { logIntervalMs, nodesAtFullRate } from '../state/poll-rate.ts';
-import type { Dialog } from '../state/state.ts';
+import { type Dialog, topFrame } from '../state/state.ts';
 import type { AppStore } from '../state/store.ts';
 import { planningState } from '../state/unit-preview.ts';
 import { readAuditFacts } from './audit-facts.ts';
@@ -183,6 +183,10 @@ export const createSession = ({
     stretch: () => store.getState().options.lag?.stretch ?? 1,
     tickMs: tickMsFor(tasks.checkCount, poll.intervalMs),
   });
+
+  const collectEvents = (): void => {
+    for (const { name } of inventory.nodes) tasks.fire(name, 'events');
+  };
 
   const modeWithSudo: SudoMode = ssh.sudoNeedsPassword ? 'asks' : 'silent';
   const sudoMode: SudoMode = ssh.sudo ? modeWithSudo : 'none';
@@ -397,9 +401,7 @@ export const createSession = ({
     /** How a command becomes root on the nodes. */
     sudoMode,
     /** Runs the collectors whose data only the events view shows. */
-    collectEvents: () => {
-      for (const { name } of inventory.nodes) tasks.fire(name, 'events');
-    },
+    collectEvents,
     start: () => {
       unsubscribeTriggers = store.subscribe((state, before) => {
         for (const node of nodesAtFullRate(state, before)) stability.wake(node);
@@ -408,6 +410,8 @@ export const createSession = ({
       });
       poller.start();
       feeds.start();
+      // The view may have been opened before the services were discovered, under an earlier session.
+      if (topFrame(store.getState().ui).view === 'events') collectEvents();
       const onChange = () => void observeAudit();
       stopWatchingAudit = watchFiles({
         files: () => [config.audit.file],

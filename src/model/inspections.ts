@@ -55,15 +55,20 @@ export const programInspection = (
 
 const DU_LIMIT_S = 45;
 const LARGEST_FOLDERS = 15;
-const LOCAL_DISKS = 'df -l -x tmpfs -x devtmpfs -x overlay -x squashfs -x efivarfs';
+
+/** Prints the mount points. In a container, the root is an overlay, or df lists it under another of its names. */
+const LOCAL_DISKS =
+  '{ echo /; df -l -x tmpfs -x devtmpfs -x overlay -x squashfs --output=target 2>/dev/null | ' +
+  "grep ^/ | grep -Ev '^/(run|sys)/'; } | sort -u";
+const FOR_EACH_LINE = String.raw`xargs -d '\n'`;
 
 /** du has a limit of its own, so that the sizes which it has found by then are still sorted and shown. */
 const DISK_USAGE_SCRIPT = [
   'renice -n 19 -p $$ >/dev/null 2>&1; ionice -c 3 -p $$ 2>/dev/null',
-  `${LOCAL_DISKS} -h --output=target,size,used,avail,pcent,ipcent 2>/dev/null`,
+  `disks() { ${LOCAL_DISKS}; }`,
+  `disks | ${FOR_EACH_LINE} df -h --output=target,size,used,avail,pcent,ipcent`,
   'echo; echo "The largest folders:"',
-  `{ { echo /; ${LOCAL_DISKS} --output=target 2>/dev/null | tail -n +2; } | sort -u | ` +
-    `timeout ${DU_LIMIT_S} xargs -d '\\n' -n 1 du -xh -d 4 2>/dev/null`,
+  `{ disks | timeout ${DU_LIMIT_S} ${FOR_EACH_LINE} -n 1 du -xh -d 4 2>/dev/null`,
   `[ $? != 124 ] || echo "This list is incomplete, because counting took more than ${DU_LIMIT_S} s." >&2; } | ` +
     `sort -rh | head -n ${LARGEST_FOLDERS}`,
 ].join('; ');

@@ -164,3 +164,14 @@ it('reads the sudo logs when the events view opens, and again on a node whose he
   expect(sudoQueries.filter((node) => node === 'node01')).toHaveLength(1);
   journals.close();
 });
+
+it('reads the journals again after discovery has found other services', async () => {
+  const { store, journalQueries, connect, journals } = openConsole();
+  connect('node01');
+  await journals.read();
+  const firstCount = journalQueries.length;
+  const { topology, inventory, options, mode } = store.getState();
+  store.dispatch({ kind: 'configured', topology: { ...topology }, inventory, options, mode });
+  await journals.read();
+  expect([firstCount > 0, journalQueries.length]).toEqual([true, 2 * firstCount]);
+});

@@ -40,6 +40,7 @@ it('shows the lag of a replica, a blocked query and a large folder, once the acc
   // A later console reads sudo's log anew, and must not list the inspections as changes.
   await sh('node03', 'runuser -u ops -- sudo touch /run/changed');
   const laterSession = await operator.open(120, 90);
+  // The events view is opened before the services are discovered, and must still get the earlier events.
   await laterSession.until(/3 nodes/u);
   await laterSession.press('4', '/', 'sudo', 'enter');
   await laterSession.until(/ops ran sudo touch/u);
