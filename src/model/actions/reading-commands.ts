@@ -69,7 +69,7 @@ export const isReadingCommand = ([program = '', ...args]: readonly string[]): bo
 };
 
 /** The root folder, the kernel's folders, or a path whose first part the shell may expand to one of them. */
-const KERNEL_PATH = /^(?:-[^/]*)?\/[./]*(?:$|(?:dev|proc|sys)(?:\/|$)|[^/]*[*?])|(?:^|\/)\.\.(?:\/|$)/u;
+const KERNEL_PATH = /^(?:-[^/]*)?\/[./]*(?:$|(?:dev|proc|sys)(?:\/|$)|[^/]{0,255}[*?])|(?:^|\/)\.\.(?:\/|$)/u;
 const HARMLESS_KERNEL_FILE = /^\/proc\/(?:cmdline|cpuinfo|loadavg|mdstat|meminfo|mounts|uptime|version)$/u;
 /** With these options, grep opens the devices that it finds, even through symbolic links. */
 const OPENS_DEVICES = /^-(?:[^-]*[DR]|-de)/u;
