@@ -3,24 +3,9 @@
  * answer the questions that watching cannot, because it has no root. Those of a program are in its file in `known/`.
  */
 
-import * as z from 'zod';
 import type { CustomCommand } from './actions/custom-command.ts';
-import type { Shape } from './schema.ts';
-import type { ValueSchemas } from './topology-blocks.ts';
+import type { Inspections } from './topology-blocks.ts';
 
-/** Builds the schema of a program's inspections. In their arguments, `{port}` stands for the service's port. */
-export const inspectionsBlock = ({ text, block }: ValueSchemas) =>
-  block({
-    /** The account that runs them. */
-    user: text,
-    /** The id of the check that has the port, for a service whose checks use several ports. */
-    check: text.exactOptional(),
-    /** Prints the role of this instance, and how far its replicas are behind. */
-    replication: z.array(text).exactOptional(),
-    /** Prints the running queries, and what blocks them. */
-    queries: z.array(text).exactOptional(),
-  });
-export type Inspections = Shape<ReturnType<typeof inspectionsBlock>>;
 export type InspectionName = Exclude<keyof Inspections, 'user' | 'check'>;
 
 /** An argument of each inspection, by which it is recognised in sudo's log. */

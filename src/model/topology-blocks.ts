@@ -248,3 +248,17 @@ export const topologyKeys = <Step>(values: ValueSchemas, step: z.ZodType<Step>) 
     flow: z.array(hop).default([]),
   };
 };
+
+/** Builds the schema of a program's inspections. In their arguments, `{port}` stands for the service's port. */
+export const inspectionsBlock = ({ text, block }: ValueSchemas) =>
+  block({
+    /** The account that runs them. */
+    user: text,
+    /** The id of the check that has the port, for a service whose checks use several ports. */
+    check: text.exactOptional(),
+    /** Prints the role of this instance, and how far its replicas are behind. */
+    replication: z.array(text).exactOptional(),
+    /** Prints the running queries, and what blocks them. */
+    queries: z.array(text).exactOptional(),
+  });
+export type Inspections = Shape<ReturnType<typeof inspectionsBlock>>;

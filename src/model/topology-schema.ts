@@ -8,7 +8,6 @@ import { bootstrapBlock } from './bootstrap.ts';
 import type { SettingSchemas } from './checks/check-kind.ts';
 import { type AnyCheck, CHECK_KINDS } from './checks/kinds.ts';
 import { configTestBlock } from './config-test.ts';
-import { inspectionsBlock } from './inspections.ts';
 import type { Shape } from './schema.ts';
 import * as blocks from './topology-blocks.ts';
 import { titleRulesBlock } from './unit-internals.ts';
@@ -126,7 +125,7 @@ const serviceSchema = z.object({
   keepsOldConfiguration: z.boolean().optional(),
   toleratesRestart: z.boolean().optional(),
   /** The commands that ask the program about its state, from `known/`. */
-  inspections: inspectionsBlock(VALUES).optional(),
+  inspections: blocks.inspectionsBlock(VALUES).optional(),
   /** A row with `isDerived` is not in the topology file: the loader has concluded it from the flow. */
   impact: z.array(blocks.impactBlock(VALUES).extend({ isDerived: z.boolean().exactOptional() })).default([]),
   /** The procedure for a group that is down on all its members, from `known/`. */
