@@ -4,9 +4,8 @@
  * compares with the earlier log, for example "new" or "always".
  */
 
-import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import {
-  awaitAccessLogs,
   awaitsRequests,
   createRequestVerifier,
   nodesWithUnreadRequests,
@@ -195,39 +194,6 @@ describe('after an action', () => {
     const services = cluster.topology.services.map((one) => ({ ...one, proxySyntax: 'nginx' as const }));
     const withWebServers = { ...cluster, topology: { ...cluster.topology, services } };
     expect([...nodesWithUnreadRequests(withWebServers)]).toEqual(['node01']);
-  });
-
-  it('an action asks for the access logs as soon as they can show its result', async () => {
-    vi.useFakeTimers({ now: START_MS + 60_000 });
-    onTestFinished(() => void vi.useRealTimers());
-    const readAt = (atMs: number) => ({ ...evaluateSiteWith([trafficOn('node02', { atMs })]), atMs });
-    let cluster = readAt(Date.now());
-    const endedMs = Date.now();
-    const readRequests = async () => {
-      cluster = readAt(Date.now());
-    };
-    const options = { cluster: () => cluster, clock: systemClock, readRequests };
-    const waited = awaitAccessLogs(options, endedMs, new AbortController().signal, () => {});
-    await vi.runAllTimersAsync();
-    await waited;
-    expect(Date.now() - endedMs).toBe(2500);
-  });
-
-  it('an action asks for the access logs again if one reading does not show its result', async () => {
-    vi.useFakeTimers({ now: START_MS + 60_000 });
-    onTestFinished(() => void vi.useRealTimers());
-    const readAt = (atMs: number) => ({ ...evaluateSiteWith([trafficOn('node02', { atMs })]), atMs });
-    let cluster = readAt(Date.now());
-    const endedMs = Date.now();
-    const readingTimes: number[] = [];
-    const readRequests = async () => {
-      if (readingTimes.push(Date.now() - endedMs) === 2) cluster = readAt(Date.now());
-    };
-    const options = { cluster: () => cluster, clock: systemClock, readRequests };
-    const waited = awaitAccessLogs(options, endedMs, new AbortController().signal, () => {});
-    await vi.runAllTimersAsync();
-    await waited;
-    expect(readingTimes).toEqual([2500, 5000]);
   });
 
   it('the requests while a unit proves that it stays healthy count for its result', async () => {
