@@ -114,8 +114,6 @@ export const chooseJournals = (
   config: Config,
   { isSearch = false } = {},
 ): { readonly parts: readonly LogPart[]; readonly leftOut: readonly NodeName[] } => {
-  if (targetArgs.length === 0 && !isSearch)
-    throw refusal('logs needs a target', 'Example: plasmatop logs chainfire -f. See: plasmatop logs --help');
   // `start` takes everything that has a journal: services, steps and nodes.
   const targets: readonly ActionTarget[] =
     targetArgs.length > 0
@@ -159,6 +157,15 @@ export const journalQueryFromFlags = (
     boot,
   });
   return { lines, fromMs, untilMs, queryFor };
+};
+
+/** Turns a level without a target into a search of all journals. Throws a `Refusal` if a target is needed. */
+const withDefaultSearch = (context: Context): Context => {
+  const { args, flags } = context;
+  if (args.length > 0 || flags.grep !== undefined) return context;
+  if (flags.priority === undefined || flags.follow)
+    throw refusal('logs needs a target', 'Example: plasmatop logs chainfire -f. See: plasmatop logs --help');
+  return { ...context, flags: { ...flags, grep: '.' } };
 };
 
 const logs = async (context: Context): Promise<number> => {
@@ -320,7 +327,7 @@ const printOnce = async (
       stderr.write('plasmatop: older lines are left out; raise -n, or choose a shorter time\n');
     return isComplete;
   }
-  if (rows.length < allRows.length || sources.some((source) => source.state === 'read' && source.isTruncated))
+  if (rows.length < allRows.length || sources.some((source) => 'isTruncated' in source && source.isTruncated))
     stderr.write('plasmatop: older matches are left out; raise -n, or narrow the search\n');
   else if (allRows.length === 0 && isComplete)
     stderr.write(
@@ -403,7 +410,7 @@ export const command = defineCommand({
         ['SERVICE, STEP', 'the journal and log files of a service or step on all its nodes, ordered by time'],
         ['SERVICE@NODE', 'on one node; --node does the same'],
         ['NODE', 'all watched units of a node; with --grep, all its units and its kernel'],
-        ['none', 'with --grep: all nodes'],
+        ['none', 'with --grep or --priority: all units and kernels of all nodes'],
       ],
     },
     TIME_FORMATS_HELP,
@@ -417,6 +424,7 @@ export const command = defineCommand({
     ],
     ['plasmatop logs iam --since 02:30 --until 02:45', 'a quarter of an hour'],
     ['plasmatop logs --grep "out of memory" --since 12h', 'search all units and kernels of all nodes'],
+    ['plasmatop logs -p err --since 1h', 'the errors of the whole cluster'],
     ['plasmatop logs node02 -b -1 -n 50', 'everything on a node, from its previous boot'],
   ],
   exits: [
@@ -424,5 +432,5 @@ export const command = defineCommand({
     ['3', 'a node could not be read, or was not searched in full'],
     ['78', 'wrong configuration, or no ssh to any node'],
   ],
-  run: logs,
+  run: async (context) => logs(withDefaultSearch(context)),
 });

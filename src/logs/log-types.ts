@@ -133,7 +133,12 @@ export type LogSource =
   | { readonly state: 'live' }
   /** Read to its end: nothing more comes. `isTruncated`: a search has left out older matches. */
   | { readonly state: 'read'; readonly isTruncated?: boolean }
-  | { readonly state: 'failed'; readonly detail: string; readonly remedy: string };
+  | {
+      readonly state: 'failed';
+      readonly detail: string;
+      readonly remedy: string;
+      readonly isTruncated?: boolean;
+    };
 
 export type LogBatches = {
   readonly session: number;

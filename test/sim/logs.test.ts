@@ -132,6 +132,9 @@ describe('plasmatop logs', () => {
     [['node01', '-b', '-1'], 3, /^[^\n]*node01: no journal of the boot before is kept/u],
     [['iam', '--since', '-999d', '--until', '900 days ago'], 0, /^$/u],
     [['iam', '-f', '--until', 'now'], EXIT.usage, /--until does not go with -f/u],
+    [[], EXIT.usage, /needs a target/u],
+    [['-p', 'err', '-f'], EXIT.usage, /needs a target/u],
+    [['-p', 'info', '--since', '999d', '-n', '1'], 0, /node0\d.*older matches are left out/u],
     [['chainfir'], EXIT.usage, /did you mean chainfire\?/u],
     [
       ['iam', '--node', 'node02', '-n', '1', '--json'],

@@ -242,7 +242,12 @@ const searchNode = async (
   if (problem === undefined) return onResult(batch, { state: 'read', isTruncated });
   const detail =
     problem.detail === NO_JOURNAL_PERMISSION ? 'no permission to read the whole journal' : problem.detail;
-  onResult(batch, { state: 'failed', detail: sanitiseLine(detail, NAME_CHARS), remedy: problem.remedy });
+  onResult(batch, {
+    state: 'failed',
+    detail: sanitiseLine(detail, NAME_CHARS),
+    remedy: problem.remedy,
+    ...(isTruncated && { isTruncated }),
+  });
 };
 
 /** Resolves when all nodes have answered or were given up. Never rejects. */

@@ -130,7 +130,7 @@ export const logNotes = (logs: LogsState): readonly LogNote[] => {
   );
   const clockSkewNotes = [...buffer.tallies].flatMap(([subject, { skewMs }]) => clockNotes(subject, skewMs));
   const truncatedNodes = sources
-    .filter(([, source]) => source.state === 'read' && source.isTruncated)
+    .filter(([, source]) => 'isTruncated' in source && source.isTruncated)
     .map(([node]) => node);
   const nodeLabel = truncatedNodes.length > 1 ? plural(truncatedNodes.length, 'node') : truncatedNodes[0];
   const nodeNotes = [...failureNotes, ...unreadFileNotes(buffer), ...noLogNotes, ...clockSkewNotes];

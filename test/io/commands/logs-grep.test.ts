@@ -44,6 +44,14 @@ it.each([
     /whole journal/u,
   ],
   [
+    'more lines than the limit, and only those of the login user',
+    journalEntry({ _SYSTEMD_UNIT: 'a.scope' }).repeat(2),
+    PERMISSION_HINT,
+    0,
+    ['a.scope'],
+    /whole journal.*"isTruncated":true/u,
+  ],
+  [
     'an error about missing PCRE2 support',
     '',
     'Compiled without pattern matching support\n',

@@ -44,10 +44,9 @@ describe('the target of plasmatop logs', () => {
   });
 
   it.each([
-    [[], /needs a target/],
     [['chainfir'], /is called "chainfir"/],
     [['iam@node09'], /no node is called "node09"/],
-  ] as const)('plasmatop logs refuses a missing or unknown target (arguments: %o)', (targets, message) => {
+  ] as const)('plasmatop logs refuses an unknown target (arguments: %o)', (targets, message) => {
     expect(resultOrRefusalText(() => journalsFor(targets))).toMatch(message);
   });
 
