@@ -5,6 +5,7 @@ import type { TargetAt } from '../../hooks/use-click.ts';
 import { useDerived, useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
+import { splitInstanceId } from '../../model/resource-ref.ts';
 import { plural } from '../../model/text/phrases.ts';
 import { bindingLabel, bindingsOf } from '../../state/keys/bindings.ts';
 import { MAIN_VIEW_SPECS, MAIN_VIEWS, type MainView } from '../../state/main-views.ts';
@@ -21,6 +22,12 @@ const NOTE_MIN_COLUMNS = 16;
 
 type Tab = { readonly label: string; readonly isOpen: boolean; readonly view?: MainView };
 
+/** The mark of a node covers all its instances, so both are counted. */
+const marksText = (marks: AppState['ui']['marks']): string => {
+  const nodeCount = new Set([...marks].map((id) => splitInstanceId(id).node)).size;
+  return `${plural(marks.size, 'instance')} marked on ${plural(nodeCount, 'node')}`;
+};
+
 /** What narrows or explains the current list; empty if nothing does. */
 const listNote = (state: AppState, { symbols: { branch } }: Theme): string => {
   const { ui } = state;
@@ -29,10 +36,7 @@ const listNote = (state: AppState, { symbols: { branch } }: Theme): string => {
   if (view !== 'tree' && view !== 'nodes' && view !== 'events' && view !== 'units') return '';
   return [
     view === 'units' && ui.unitSort !== 'state' && `by ${ui.unitSort}`,
-    view !== 'events' &&
-      view !== 'units' &&
-      ui.marks.size > 0 &&
-      `${plural(ui.marks.size, 'instance')} marked`,
+    view !== 'events' && view !== 'units' && ui.marks.size > 0 && marksText(ui.marks),
     view === 'tree' && ui.treeMode === 'dependencies' && `${branch.hard} requires  ${branch.soft} wants`,
     view === 'nodes' && column,
     ui.filter.text !== '' && `filter ${ui.filter.text}`,
