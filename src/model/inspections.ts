@@ -1,6 +1,6 @@
 /**
- * Defines inspections: commands that only read, need root, and run only when the operator asks for them. They
- * answer the questions that watching cannot, because it has no root. Those of a program are in its file in `known/`.
+ * Defines inspections: commands that only read, and run only when the operator asks for them. They answer the
+ * questions that watching cannot, because they need root or take long. Those of a program are in its file in `known/`.
  */
 
 import type { CustomCommand } from './actions/custom-command.ts';
@@ -60,3 +60,26 @@ const DISK_USAGE_SCRIPT = [
 
 /** Prints how full the local file systems are, and their largest folders. */
 export const DISK_USAGE = inspection('disk usage', ['sh', '-c', DISK_USAGE_SCRIPT], (DU_LIMIT_S + 15) * 1000);
+
+const LISTED_UPDATES = 40;
+const APT_LISTS = '/var/lib/apt/lists';
+const UPDATES_TIMEOUT_MS = 30_000;
+
+/** Without package lists, apt reports no update, so their absence is an error here. */
+const UPDATES_SCRIPT = String.raw`
+command -v apt >/dev/null || { echo "This node has no apt, and no other package manager is supported."; exit 1; }
+ls ${APT_LISTS} | grep -q _Packages || { echo "This node has no package lists. Run apt-get update there."; exit 1; }
+all=$(LC_ALL=C apt -qq -o Apt::Cmd::Disable-Script-Warning=true list --upgradable) || exit
+security() { printf '%s\n' "$all" | grep . | grep "$@" '^[^ ]*-security[, ]'; }
+echo "Pending updates: $(printf %s "$all" | grep -c .), of which security updates: $(security -c)."
+echo "The package lists last changed on $(date -r ${APT_LISTS} +%F), and were not refreshed now."
+[ ! -e /run/reboot-required ] || echo "An installed update needs a reboot."
+{ security; security -v; } | awk 'NR <= ${LISTED_UPDATES}; END { if (NR > ${LISTED_UPDATES}) print NR - ${LISTED_UPDATES} " more are not listed." }'
+`.trim();
+
+/** Prints the pending updates according to apt's present lists, with the security updates first. It needs no root. */
+export const UPDATES = inspection(
+  'updates',
+  ['sh', '-c', UPDATES_SCRIPT.replaceAll('\n', '; ')],
+  UPDATES_TIMEOUT_MS,
+);

@@ -23,7 +23,11 @@ export type RemotePageRequest = {
   /** Only for the `output` of an ad hoc command: the object in its plan, by which its action finds this page. */
   readonly adHocCommand?: CustomCommand;
   /** For an `inspection`, and the `output` of a command that changes nothing. An ad hoc command is an action instead. */
-  readonly run?: { readonly customCommand: CustomCommand; readonly nodes: readonly string[] };
+  readonly run?: {
+    readonly customCommand: CustomCommand;
+    readonly nodes: readonly string[];
+    readonly needsRoot?: boolean;
+  };
 };
 
 /** `lines` is undefined until the nodes have answered. */

@@ -1,13 +1,14 @@
 /** Chooses the nodes of an inspection, and builds the request for its page. */
 
 import type { CustomCommand } from '../model/actions/custom-command.ts';
-import { DISK_USAGE, type InspectionName, programInspection } from '../model/inspections.ts';
+import { DISK_USAGE, type InspectionName, programInspection, UPDATES } from '../model/inspections.ts';
 import { membersOf } from '../model/lookup.ts';
 import type { RemotePageRequest } from '../model/remote-page.ts';
 import { nodeRanges } from '../model/text/name-lists.ts';
 import type { Service } from '../model/topology.ts';
 import { newCommandLine } from './ad-hoc.ts';
 import { remotePageSubject } from './remote-page.ts';
+import { markedTargets } from './resolve-target.ts';
 import type { AppState } from './state.ts';
 
 const NOT_LIVE = 'a recording is shown, so no command can run';
@@ -16,11 +17,12 @@ const pageRequest = (
   subject: string,
   customCommand: CustomCommand,
   nodes: readonly string[],
+  { needsRoot = true } = {},
 ): RemotePageRequest => ({
   kind: 'inspection',
   service: `${customCommand.name} ${subject}`,
   node: undefined,
-  run: { customCommand, nodes },
+  run: { customCommand, nodes, needsRoot },
 });
 
 /** Returns the request for the nodes on which a typed command would run, or why there is none. */
@@ -30,6 +32,14 @@ export const diskUsageRequest = (state: AppState): RemotePageRequest | string =>
   if (typeof input === 'string') return input;
   const nodes = input.targets.map(({ node }) => node);
   return pageRequest(`on ${nodeRanges(nodes)}`, DISK_USAGE, nodes);
+};
+
+/** Returns the request for the marked nodes, or else for all nodes, or why there is none. */
+export const updatesRequest = (state: AppState): RemotePageRequest | string => {
+  if (state.mode.source === 'past') return NOT_LIVE;
+  const markedNodes = [...new Set(markedTargets(state).map(({ node }) => node))];
+  const nodes = markedNodes.length > 0 ? markedNodes : state.inventory.nodes.map(({ name }) => name);
+  return pageRequest(`on ${nodeRanges(nodes)}`, UPDATES, nodes, { needsRoot: false });
 };
 
 export const servicesWithInspection = ({ topology }: AppState, name: InspectionName): readonly Service[] =>

@@ -164,12 +164,12 @@ const inspect = async (
   return { node: connection.node, end: 'not run', text };
 };
 
-/** Runs a command that only reads, as root. */
+/** Runs a command that only reads, as root if it needs that. */
 const readInspection: Reader = async ({ run }, cluster, connectionTo, sudo = 'none') =>
   run === undefined
     ? []
     : readOnNodes(run.nodes, cluster, connectionTo, (connection) =>
-        inspect(connection, run.customCommand, sudo),
+        run.needsRoot ? inspect(connection, run.customCommand, sudo) : runOn(connection, run.customCommand),
       );
 
 const READERS: Readonly<Record<RemotePageKind, Reader>> = {

@@ -1,7 +1,12 @@
 /** The rows of the key table for inspections. They have no keys, and so are only in the command palette. */
 
 import type { InspectionName } from '../../../model/inspections.ts';
-import { diskUsageRequest, inspectionRequest, servicesWithInspection } from '../../inspections.ts';
+import {
+  diskUsageRequest,
+  inspectionRequest,
+  servicesWithInspection,
+  updatesRequest,
+} from '../../inspections.ts';
 import { showRemotePage } from '../../remote-page.ts';
 import type { AppState } from '../../state.ts';
 import { commandWithTarget, type KeyRow, LIST_VIEWS } from '../binding.ts';
@@ -25,6 +30,14 @@ export const INSPECTION_KEYS = [
     title: 'disk usage',
     help: 'Show the file systems and the largest folders of the marked nodes, or of those of the selected row. Needs root.',
     ...commandWithTarget(diskUsageRequest, showRemotePage),
+  },
+  {
+    chords: [],
+    command: 'updates',
+    scopes: [...LIST_VIEWS, 'detail'],
+    title: 'updates',
+    help: 'Show the package updates that apt has pending on all nodes, or on the marked ones.',
+    ...commandWithTarget(updatesRequest, showRemotePage),
   },
   programInspectionKey(
     'replication',

@@ -1,4 +1,4 @@
-/** Tests the commands that read as root when the operator asks: `:replication`, `:queries` and `:disk usage`. */
+/** Tests the commands that read when the operator asks: `:replication`, `:queries`, `:disk usage` and `:updates`. */
 
 import { expect, it } from 'vitest';
 import { paletteKeys } from '../../../helpers/keys.ts';
@@ -45,4 +45,26 @@ it('shows the lag of a replica, a blocked query and a large folder, once the acc
   await laterSession.press('4', '/', 'sudo', 'enter');
   await laterSession.until(/ops ran sudo touch/u);
   expect(laterSession.text().match(/ops ran sudo \w+/gu)).toEqual(['ops ran sudo touch']);
+});
+
+it('lists the pending updates without sudo, and does not take missing package lists for none', async () => {
+  const repository = String.raw`
+    mkdir -p /srv/apt && cd /srv/apt
+    offer() {
+      mkdir -p dists/$1/main/binary-all && cd dists/$1
+      printf 'Package: %s\nVersion: 99:1\nArchitecture: %s\nFilename: x.deb\nSize: 1\n' $2 $(dpkg-query -Wf '$'{Architecture} $2) >main/binary-all/Packages
+      sum="$(sha256sum <main/binary-all/Packages | cut -c-64) $(wc -c <main/binary-all/Packages)"
+      printf 'Suite: %s\nDate: %s\nComponents: main\nArchitectures: all\nSHA256:\n %s main/binary-all/Packages\n' $1 "$(date -Ru)" "$sum" >Release
+      cd ../.. && echo "deb [trusted=yes arch=all] file:/srv/apt $1 main"
+    }
+    { offer stable curl; offer stable-security nginx; } >/etc/apt/sources.list
+    apt-get -qq update && touch /run/reboot-required`;
+  await sh('node01', repository);
+  const session = await operatorWithoutConfig().open(120, 40);
+  await session.until(healthyPattern({ nodes: 3 }));
+  await session.press(...paletteKeys('updates'));
+  await session.until(/node\[02-03\] \(2\): exit 1\s+This node has no package lists/u);
+  expect(session.text()).toMatch(
+    /Pending updates: 2, of which security updates: 1\..*needs a reboot\.\s+nginx\/stable-security .*curl\/stable /su,
+  );
 });
