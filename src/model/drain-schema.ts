@@ -33,5 +33,7 @@ export const leftDrainedSchema = z.object({
   target: targetSchema,
   /** When the action began, ms since the epoch. */
   sinceMs: z.number(),
+  /** An operator has asked for the drain itself, so only an undrain ends it. */
+  isDeliberate: z.literal(true).optional(),
 });
 export type LeftDrained = Shape<typeof leftDrainedSchema>;

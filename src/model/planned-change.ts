@@ -17,6 +17,7 @@ const unitChangeSchema = z.object({
     'reset-failed',
     'daemon-reload',
     'enable',
+    'drain',
     'undrain',
   ]),
   node: z.string(),

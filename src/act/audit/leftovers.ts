@@ -27,7 +27,12 @@ export const leftDrainedIn = (
   );
   const servers = [...lastEntries]
     .filter(([name, entry]) => (entry.end ? entry.end.leftDrained?.includes(name) : !isUnderWay(entry)))
-    .map(([name, entry]) => ({ name, target: recordedTarget(entry, topology), sinceMs: entry.atMs }));
+    .map(([name, entry]) => ({
+      name,
+      target: recordedTarget(entry, topology),
+      sinceMs: entry.atMs,
+      ...(entry.verb === 'drain' && { isDeliberate: true as const }),
+    }));
   return Map.groupBy(servers, ({ target }) => target.node);
 };
 

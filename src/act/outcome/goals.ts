@@ -156,6 +156,17 @@ export const GOALS: Readonly<Record<Verb, (action: SentAction) => Goal>> = {
     unreached: 'still disabled',
     success: () => 'enabled: it starts at every boot',
   }),
+  // The runner has drained the servers by now, and has read their state where the balancer reports it.
+  drain: ({ options, plan }) => ({
+    units: [],
+    statusOf: () => REACHED,
+    showsEffect: () => true,
+    timeoutMs: recoveryTimeoutMs(options, plan),
+    conclude: () =>
+      plan.drains?.every(({ kind }) => kind === 'haproxy')
+        ? succeeded('it gets no new requests')
+        : { outcome: 'unverified', message: 'the drain command has run, but its balancer cannot be asked' },
+  }),
   // The runner puts the server back once this goal is reached.
   undrain: (action) => ({
     ...healthGoal(

@@ -71,7 +71,7 @@ export const balancerNodesFor = (
     ({ node }) => cluster.facts.leftDrained.get(node)?.length,
   );
   const fronts = [
-    ...changesOfKind(changes, 'restart', 'stop', 'kill', 'reload', 'daemon-reload'),
+    ...changesOfKind(changes, 'restart', 'stop', 'kill', 'reload', 'daemon-reload', 'drain'),
     ...mayEndDrain,
   ]
     .flatMap(({ node, unit }) => instancesWithUnits(cluster, node, [unit]))

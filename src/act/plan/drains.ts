@@ -1,12 +1,13 @@
 /**
- * Decides which servers an action takes out of their load balancers before its command, and puts back afterwards. A
- * server is drained only if another one remains, and only if it is in service: one that somebody else has disabled is
- * left alone. Pure.
+ * Decides which servers an action takes out of their load balancers before its command, and puts back afterwards
+ * unless the drain itself was asked for. A server is drained only if another one remains, and only if it is in
+ * service: one that somebody else has disabled is left alone. Pure.
  */
 
 import { canTakeOver } from '../../diagnose/health/serving.ts';
 import type { Plan } from '../../model/action.ts';
 import { targetPhrase } from '../../model/actions/action-name.ts';
+import { verbs } from '../../model/actions/verbs.ts';
 import { isInService } from '../../model/backends.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import { haproxyDrainName } from '../../model/drain.ts';
@@ -32,10 +33,10 @@ type Decision = Drain | string | undefined;
 const ADOPTED_WITHIN_MS = 3_600_000;
 
 const wasLeftDrained = ({ cluster, node, changes }: DrainInput, name: string): boolean => {
-  const isRequested = changesOfKind(changes, 'undrain').length > 0;
-  return (cluster.facts.leftDrained.get(node) ?? []).some(
-    (server) => server.name === name && (isRequested || cluster.atMs - server.sinceMs < ADOPTED_WITHIN_MS),
-  );
+  const server = cluster.facts.leftDrained.get(node)?.find((one) => one.name === name);
+  if (server === undefined || changesOfKind(changes, 'drain').length > 0) return false;
+  if (changesOfKind(changes, 'undrain').length > 0) return true;
+  return !server.isDeliberate && cluster.atMs - server.sinceMs < ADOPTED_WITHIN_MS;
 };
 
 /** Whether an unfinished action on another node drains the server. */
@@ -133,11 +134,14 @@ export const drainsOf = (input: DrainInput): Pick<Plan, 'drains' | 'undrained'> 
   const roughReloads = changesOfKind(changes, 'reload').filter(
     ({ unit }) => !serviceByUnit(topology, unit)?.keepsOldConfiguration,
   );
-  const interrupted = instancesWith(cluster, input, [...changesOfKind(changes, 'restart'), ...roughReloads]);
+  const interrupted = instancesWith(cluster, input, [
+    ...changesOfKind(changes, 'restart', 'drain'),
+    ...roughReloads,
+  ]);
   const decisions = instancesWith(
     cluster,
     input,
-    changesOfKind(changes, 'restart', 'reload', 'start', 'undrain'),
+    changesOfKind(changes, 'restart', 'reload', 'start', 'drain', 'undrain'),
   )
     .flatMap((instance) =>
       decisionsFor(input, instance, interrupted.includes(instance) && isUp(instance.unit)),
@@ -152,14 +156,20 @@ export const drainsOf = (input: DrainInput): Pick<Plan, 'drains' | 'undrained'> 
 };
 
 /** Whether the name that confirms the plan is asked for an outage, and not for some other risk. */
-export const acceptsInterruption = ({ risk }: Plan): boolean =>
-  risk !== undefined && risk.kind !== 'hazard' && risk.kind !== 'unproved';
+export const acceptsInterruption = ({ verb, risk }: Plan): boolean =>
+  verb !== 'drain' && risk !== undefined && risk.kind !== 'hazard' && risk.kind !== 'unproved';
 
-/** Refuses an undrain that has no server to put back, or no way to do it. */
-export const undrainRefusals = (
-  target: Plan['target'],
+/**
+ * Refuses a drain or an undrain that has no server to act on. A drain must reach all its servers, because the operator
+ * relies on it to work on the node.
+ */
+export const balancerRefusals = (
+  { verb, target }: Pick<Plan, 'verb' | 'target'>,
   { drains, undrained }: ReturnType<typeof drainsOf>,
-): readonly string[] =>
-  drains === undefined
-    ? (undrained ?? [`no action is known to have left ${targetPhrase(target)} drained`])
-    : [];
+): readonly string[] => {
+  if (verb === 'drain' && undrained !== undefined) return undrained;
+  if (!verbs[verb].actsOnBalancer || drains !== undefined) return [];
+  return verb === 'drain'
+    ? [`no load balancer is known to share requests between ${targetPhrase(target)} and another server`]
+    : (undrained ?? [`no action is known to have left ${targetPhrase(target)} drained`]);
+};

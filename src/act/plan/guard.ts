@@ -180,8 +180,7 @@ const containerRefusals = (input: GuardInput): string[] =>
     const { verb, target } = input;
     const subject = `${unitLabel(unit)} on ${target.node}`;
     const facts = newestUnitFacts(input, unit);
-    if (verbs[verb].docker === undefined && verb !== 'undrain')
-      return `${subject} is a container: ${verb} does not apply`;
+    if (verbs[verb].docker === undefined) return `${subject} is a container: ${verb} does not apply`;
     if (facts === undefined || isUnreadable(facts)) return `Docker has not reported the state of ${subject}`;
     return lacksDocker(facts) ? `Docker does not run on ${target.node}: start it first` : [];
   });
@@ -263,10 +262,11 @@ export const refusalsFor = (input: GuardInput): string[] => {
       !isIdleAction(action),
   );
   // A missing, masked or unloadable unit does not refuse a custom command, which may be its remedy.
-  const namesUnits = !input.customCommand && !verbs[input.verb].takesNoUnits;
+  const { takesNoUnits, actsOnBalancer } = verbs[input.verb];
+  const actsOnUnits = !input.customCommand && !actsOnBalancer;
   const unitRefusals = [
-    ...(namesUnits ? [...unusableUnitRefusals(input), ...transactionRefusal(input)] : []),
-    ...(input.customCommand ? [] : containerRefusals(input)),
+    ...(actsOnUnits && !takesNoUnits ? [...unusableUnitRefusals(input), ...transactionRefusal(input)] : []),
+    ...(actsOnUnits ? containerRefusals(input) : []),
   ];
   const sshRefusals = sshRefusal(input, node, sshState);
   return [

@@ -49,7 +49,7 @@ import type { ChangeSet } from './changes.ts';
 import { changeSetOf, withUnitsToVerify } from './changes.ts';
 import { configTestRefusals, configTestsOf } from './config-tests.ts';
 import { resolveConflicts, touchedUnits } from './conflicts.ts';
-import { drainsOf, undrainRefusals } from './drains.ts';
+import { balancerRefusals, drainsOf } from './drains.ts';
 import { estimateMs } from './estimate.ts';
 import { type ForecastScope, forecastChanges } from './forecast.ts';
 import { refusalsFor } from './guard.ts';
@@ -315,7 +315,7 @@ export const planAction = (request: PlanInput): Plan => {
     expectedMs,
     estimatedMs: estimateMs(cluster, { verb, target, ...affected, ...draining, expectedMs, isJob }),
     ...forecast, // quorum, users, changes
-    refusals: verb === 'undrain' ? [...refusals, ...undrainRefusals(target, draining)] : refusals,
+    refusals: [...refusals, ...balancerRefusals(request, draining)],
     ...(configTests.length === 0 ? {} : { configTests }),
     ...draining, // drains, undrained
     ...(skips.length === 0 ? {} : { skips }),

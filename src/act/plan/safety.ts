@@ -33,6 +33,7 @@ import {
 } from '../../model/unit-state.ts';
 import { isVoting } from '../../model/votes.ts';
 import type { ChangeSet } from './changes.ts';
+import { drainsOf } from './drains.ts';
 import { createDownPredicate, type ForecastScope, forecastChanges } from './forecast.ts';
 import { hasSilentPort, holdsVote } from './member-votes.ts';
 import { isOneShotUnit, oneShotSafety } from './one-shots.ts';
@@ -220,6 +221,16 @@ const enableSafety = (input: SafetyInput, { unit }: UnitChange): Safety => {
     : unproved('it is not known to be meant to run on this node');
 };
 
+/** Decides whether the other instances can take the requests of one that is drained. */
+const drainSafety = (input: SafetyInput, change: UnitChange): Safety => {
+  const member = memberOf(input, change.unit);
+  if (member === undefined || drainsOf({ ...input, changes: [change] }).drains === undefined)
+    return NOTHING_CHANGES;
+  const { cluster, repairedBefore } = input;
+  const peers = remainingMembers(input, member).filter(({ node }) => node !== input.node);
+  return peerSafety({ ...member, cluster, repairedBefore, peers });
+};
+
 /** The default of `StartLimitIntervalSec=`. So short a limit ends by itself before anybody could reset it. */
 const DEFAULT_START_LIMIT_MS = 10_000;
 
@@ -252,6 +263,8 @@ const safetyOf = (input: SafetyInput, change: PlannedChange): Safety => {
       return reloadSafety(input, change);
     case 'enable':
       return enableSafety(input, change);
+    case 'drain':
+      return drainSafety(input, change);
     case 'undrain':
       return safe('it gets requests only after it has passed its checks');
     case 'daemon-reload':

@@ -85,7 +85,7 @@ export const createDrainer = (
 
   /** Puts the servers back if the action has left their services working. A server that stays out fails the action. */
   const restoreAll = async (end: ActionEnd): Promise<ActionEnd> => {
-    if (drained.size === 0) return end;
+    if (drained.size === 0 || plan.verb === 'drain') return end;
     const hasSucceeded = isGoodOutcome(end.outcome);
     // After a timeout or a lost result, the command may still take effect.
     const isOver = end.outcome === 'failed' || end.outcome === 'not-healthy';
@@ -104,7 +104,8 @@ export const createDrainer = (
   /** Adds to the action's result what has happened to its servers. */
   const describe = (end: ActionEnd): ActionEnd => {
     const names = [...drained].map(({ name }) => name);
-    const remarks = names.length === 0 ? notes : [...notes, `still drained: ${sentenceList(names)}`];
+    const label = plan.verb === 'drain' ? 'drained' : 'still drained';
+    const remarks = names.length === 0 ? notes : [...notes, `${label}: ${sentenceList(names)}`];
     return {
       ...end,
       message: [end.message, ...remarks].join('; '),

@@ -70,6 +70,8 @@ const refuseMistyped = (argument: string): void => {
       `there is no command ${argument}`,
       `To run a command on nodes, press ! in the console. If it is a node: plasmatop watch ${argument}`,
     );
+  if (argument === 'drain')
+    throw refusal('there is no command drain', 'Select the node in the console, and type :drain');
   if (isVerb(argument)) throw refusal(`there is no command ${argument}`, `Use ${commandFor(argument)}`);
   const near = /^[a-z-]*$/iu.test(argument) && nearestName(argument, COMMANDS);
   if (near)

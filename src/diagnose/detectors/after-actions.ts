@@ -12,14 +12,15 @@ import type { Detection, Detector } from './detector.ts';
 
 const drainedServers = (cluster: ClusterHealth): readonly Detection[] =>
   groupsOf(leftDrained(cluster), ({ target }) => targetName(target)).map((servers) => {
-    const [{ target, sinceMs }] = servers;
+    const [{ target, sinceMs, isDeliberate }] = servers;
+    const state = isDeliberate ? 'drained' : 'still drained';
     const command = actionCommand({ verb: 'undrain', target }, cluster.options.clusterFlags);
     return {
       subjects: [target],
       sinceMs,
-      reason: { kind: 'warning', text: 'still drained', label: 'drained' },
-      why: `an unfinished action has drained ${sentenceList(servers.map(({ name }) => name))}`,
-      summary: `${targetPhrase(target)} is still drained, and gets no requests.`,
+      reason: { kind: 'warning', text: state, label: 'drained' },
+      why: `${isDeliberate ? 'an operator' : 'an unfinished action'} has drained ${sentenceList(servers.map(({ name }) => name))}`,
+      summary: `${targetPhrase(target)} is ${state}, and gets no requests.`,
       impact: `Put it back with :undrain, or with "${command}".`,
     };
   });
@@ -47,7 +48,7 @@ export const AFTER_ACTION_DETECTORS: readonly Detector[] = [
     kind: 'left-drained',
     title: 'Server left drained',
     condition:
-      'An action has taken a server out of its load balancer, and has ended without putting it back.',
+      'An operator has drained a server through plasmatop, or an action has ended without putting back a server that it drained.',
     role: 'warning',
     detect: drainedServers,
   },

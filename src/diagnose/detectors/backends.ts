@@ -101,7 +101,11 @@ const shortageOf = (backend: Backend, balancer: Service, cluster: ClusterHealth)
   if (lostServers.length > 0)
     return describe('warning', lostServers, `has lost ${namesText(backend, lostServers)}`);
   if (maintenance.length > 0)
-    return describe('notice', maintenance, `has ${namesText(backend, maintenance)} in maintenance`);
+    return describe(
+      'notice',
+      maintenance,
+      `has ${namesText(backend, maintenance)} drained or in maintenance`,
+    );
   // The remaining servers may be down by design. They get a notice only if no service has roles that explain it.
   if (down.length === 0 || topology.services.some(hasMemberRoles)) return [];
   return describe('notice', down, `does not use ${namesText(backend, down)}`);

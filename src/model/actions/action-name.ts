@@ -50,8 +50,8 @@ export const actionTitle = (action: ActionRequest & Pick<Plan, 'isJob'>): string
   if (customCommand !== undefined)
     return `${isBuiltInReboot(customCommand) ? 'Reboot' : `Run ${customCommand.name} on`} ${target.node}`;
   if (isJob) return `Run ${targetPhrase(target)} now`;
-  const { title, onNode, takesNoUnits } = verbs[displayedVerb(action)];
-  return `${title} ${target.kind === 'node' && !takesNoUnits && action.verb !== 'undrain' ? NODE_PREFIXES[onNode] : ''}${targetPhrase(target)}`;
+  const { title, onNode, takesNoUnits, actsOnBalancer } = verbs[displayedVerb(action)];
+  return `${title} ${target.kind === 'node' && !takesNoUnits && !actsOnBalancer ? NODE_PREFIXES[onNode] : ''}${targetPhrase(target)}`;
 };
 
 /** A unit's name without the suffix `.service`. */

@@ -39,6 +39,8 @@ export type VerbSpec = {
   readonly pastTense: string;
   /** The command names no unit, because it acts on systemd itself. The units only show whether it has worked. */
   readonly takesNoUnits?: true;
+  /** Nothing is sent to systemd: the commands go to the load balancers in front of the units. */
+  readonly actsOnBalancer?: true;
   /** The sudo right is not checked in advance, because sudo logs each `sudo -l`. The command is simply tried. */
   readonly skipsRightsCheck?: true;
   /** The verb interrupts nothing, but may break the service, so several targets always run one after the other. */
@@ -174,7 +176,18 @@ const specs = {
     pastTense: 'enabled',
     skipsRightsCheck: true,
   },
-  /** Puts back a server that an earlier action has left drained. Its commands go to the load balancer. */
+  /** Takes the target out of its load balancers until an undrain. */
+  drain: {
+    targets: ['instance', 'node'],
+    onNode: 'services',
+    change: 'drain',
+    systemctl: [],
+    title: 'Drain',
+    progressive: 'draining',
+    pastTense: 'drained',
+    actsOnBalancer: true,
+  },
+  /** Puts back a server that an earlier action has left drained. */
   undrain: {
     targets: ['instance', 'node'],
     onNode: 'services',
@@ -183,6 +196,7 @@ const specs = {
     title: 'Undrain',
     progressive: 'undraining',
     pastTense: 'undrained',
+    actsOnBalancer: true,
   },
   /** Restarts a failed or one-shot unit, after resetting its failed state. */
   rerun: {
@@ -237,12 +251,12 @@ export const verbs: Readonly<Record<Verb, VerbSpec>> = specs;
 
 export const isVerb = (name: string): name is Verb => Object.hasOwn(verbs, name);
 
-/** All verbs including `run` and `undrain`, for the schemas of recordings. */
+/** All verbs including `run`, `drain` and `undrain`, for the schemas of recordings. */
 export const ALL_VERBS: readonly Verb[] = Object.keys(verbs).filter(isVerb);
 
 /** The verbs of systemctl. Each has an entry in the palette and a rule for sudo. */
-export const VERBS: readonly Exclude<Verb, 'run' | 'undrain'>[] = ALL_VERBS.filter(
-  (verb) => verb !== 'run' && verb !== 'undrain',
+export const VERBS: readonly Exclude<Verb, 'run' | 'drain' | 'undrain'>[] = ALL_VERBS.filter(
+  (verb) => verb !== 'run' && verb !== 'drain' && verb !== 'undrain',
 );
 
 /** The verbs of the command `plasmatop systemctl`. A reload also has a command of its own. */

@@ -67,8 +67,18 @@ const drainEntries = (plans: readonly Plan[], detail: Detail): readonly Entry[] 
   ];
 };
 
+/** Names the servers of a drain that the operator has asked for. One that cannot be drained is a refusal. */
+const deliberateDrainEntries = ({ drains = [] }: Plan, detail: Detail): readonly Entry[] => [
+  ...labelledEntries(
+    'drain',
+    drains.map(({ name }) => `${name} gets no new requests. Nothing is stopped.`),
+    'plain',
+  ),
+  ...(detail === 'full' ? drains : []).flatMap((drain) => optionalEntry('', drainCommandLines(drain)[0])),
+];
+
 export const preparationEntries = (plans: readonly Plan[], detail: Detail): readonly Entry[] => [
   ...testEntries(plans, detail),
-  ...drainEntries(plans, detail),
+  ...(plans[0]?.verb === 'drain' ? deliberateDrainEntries(plans[0], detail) : drainEntries(plans, detail)),
   ...daemonReloadEntries(plans),
 ];

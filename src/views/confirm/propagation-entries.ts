@@ -134,6 +134,8 @@ export const propagationEntries = (
         : optionalEntry('starts', `${formatUnits(starts)}.${expectedDurationSentence(plan)}`);
     case 'reload':
       return reloadEntries(plan, topology);
+    case 'drain':
+      return optionalEntry('to undo', 'Type :undrain. A restart or a reboot does not put it back.');
     case 'undrain':
       return [];
     default:

@@ -10,7 +10,7 @@ import { type Simulation, simulate } from '../harness/simulated.ts';
 import { expectNoActionRan, mutatingCommands, readUnitProperty, untilUnitState } from './helpers.ts';
 
 /** Each verb's target in `brokenCluster`, in an order in which each leaves something to do for the next. */
-const TARGETS: Readonly<Record<Exclude<Verb, 'rerun' | 'run' | 'undrain'>, string>> = {
+const TARGETS: Readonly<Record<Exclude<Verb, 'rerun' | 'run' | 'drain' | 'undrain'>, string>> = {
   thaw: 'fiberlb@node01',
   'daemon-reload': 'fiberlb@node02',
   'reset-failed': 'chainfire@node03',

@@ -23,10 +23,13 @@ type Paths<T> = T extends readonly (infer Element)[]
 
 // `npm run typecheck` enforces this. Validating examples would miss the fields that no example contains.
 test('the schema allows every field and value that the type of the status document can hold', () => {
-  // The types are wider than the data: no step suggests a custom command or an undrain, and a deliberate mount is no
-  // node's fault.
+  // The types are wider than the data: no step suggests a custom command, a drain or an undrain, and a deliberate
+  // mount is no node's fault.
   type Impossible =
-    '.next.action.verb=run' | '.next.action.verb=undrain' | '.nodes.hostFaults.isDeliberate=true';
+    | '.next.action.verb=run'
+    | '.next.action.verb=drain'
+    | '.next.action.verb=undrain'
+    | '.nodes.hostFaults.isDeliberate=true';
   type Undocumented = Exclude<Paths<StatusDocument>, Paths<z.infer<typeof statusSchema>>>;
   expectTypeOf<Undocumented>().toEqualTypeOf<Impossible>();
 });

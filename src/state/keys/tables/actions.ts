@@ -13,6 +13,7 @@ import type { PlanRequest } from '../../../model/rollout.ts';
 import { newCommandLine, withCommandLine } from '../../ad-hoc.ts';
 import { customCommandTargets, runCustomCommand } from '../../custom-commands.ts';
 import { withDialog } from '../../dialog.ts';
+import { drainRequest, hasDrainableBalancer, undrainRequest } from '../../drains.ts';
 import { MAIN_VIEWS } from '../../main-views.ts';
 import { maintenanceDialog } from '../../maintenance.ts';
 import { type StateChange, withPlanRequest } from '../../outcome.ts';
@@ -185,16 +186,23 @@ export const RARE_ACTION_KEYS = [
   },
   {
     chords: [],
+    command: 'drain',
+    scopes: [...LIST_VIEWS, 'detail'],
+    title: 'drain',
+    help: 'Take the selected node or instance out of its load balancer, until you undrain it. Asks first.',
+    risk: true,
+    when: ({ topology }) => hasDrainableBalancer(topology),
+    ...commandWithTarget(drainRequest, withPlanRequest),
+  },
+  {
+    chords: [],
     command: 'undrain',
     scopes: ['view'],
     title: 'undrain',
-    help: 'Put a server back into its load balancer, if an unfinished action has left it drained. Asks first.',
+    help: 'Put a server back into its load balancer, if it was drained through plasmatop. Asks first.',
     risk: true,
     when: ({ cluster }) => leftDrained(cluster).length > 0,
-    ...commandWithTarget(
-      ({ cluster }) => leftDrained(cluster)[0] ?? 'no server was left drained',
-      (state, { target }) => withPlanRequest(state, { verb: 'undrain', target }),
-    ),
+    ...commandWithTarget(undrainRequest, withPlanRequest),
   },
   {
     chords: [],

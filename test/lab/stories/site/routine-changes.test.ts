@@ -2,6 +2,7 @@
 
 import { expect, it } from 'vitest';
 import { confirmDialog } from '../../../e2e/confirm.ts';
+import { paletteKeys } from '../../../helpers/keys.ts';
 import { healthyPattern } from '../../../helpers/screen-text.ts';
 import {
   addDropIn,
@@ -86,6 +87,31 @@ it('the next console shows the server that a killed one has left drained, and pu
   const session = await operator.open(120, 40);
   await session.until(/is still drained.*haproxy/su);
   await session.press(':', ...'undrain', 'enter');
+  await confirmDialog(session);
+  await session.until(HEALTHY);
+  await expect.poll(() => serverStatus('node02')).toBe('UP');
+});
+
+it('a drained node stays out of service through a restart, and its peer cannot be drained too', async () => {
+  await allowDraining();
+  const operator = operatorWithoutConfig();
+  const session = await operator.open(120, 40);
+  await session.until(HEALTHY);
+  await session.press('2', 'g', 'j', ...paletteKeys('drain'));
+  await session.until(/Drain node02.*web\/node02 in haproxy on node01 gets no new requests/su);
+  await confirmDialog(session);
+  await session.until(/node02 is drained, and gets no requests/u);
+  expect(await serverStatus('node02')).toBe('DRAIN');
+
+  await session.press('g', ...paletteKeys('drain'));
+  await session.until(/node01 is the last server/u);
+  await session.press('esc');
+
+  const { exitCode, stdout } = await operator.run('restart', 'nginx@node02', '--confirm', 'nginx');
+  expect(exitCode, stdout).toBe(0);
+  await expect.poll(() => serverStatus('node02')).toBe('DRAIN');
+
+  await session.press(...paletteKeys('undrain'));
   await confirmDialog(session);
   await session.until(HEALTHY);
   await expect.poll(() => serverStatus('node02')).toBe('UP');

@@ -76,6 +76,13 @@ describe('a drained server', () => {
     expect([leftOver([unfinished]), leftOver([{ ...restored, end }])]).toEqual([['web/a'], ['web/a']]);
   });
 
+  it('is deliberate only if the drain itself was asked for', () => {
+    const drain = { ...unfinished, verb: 'drain' };
+    const isDeliberate = (one: AuditEntry) =>
+      leftDrainedIn([one], cluster, () => false).get('node01')?.[0]?.isDeliberate;
+    expect([isDeliberate(drain), isDeliberate(unfinished)]).toEqual([true, undefined]);
+  });
+
   it('is not left over while its action runs, or after a later action has put it back', () => {
     expect([leftOver([unfinished], true), leftOver([unfinished, restored])]).toEqual([undefined, undefined]);
   });

@@ -143,10 +143,10 @@ describe.each<ConsoleOpened>(['before', 'after'])('in a console that was opened 
 });
 
 // The tests above would prove nothing if the guard refused a verb because of how these clusters are built. They have
-// no disabled unit and no drained server, but `enable` and `undrain` neither start nor stop a member.
+// no disabled unit and no load balancer, but `enable`, `drain` and `undrain` neither start nor stop a member.
 it.each(GROUP_KINDS)('each verb is allowed in at least one state of a %s group', (kind) => {
   const verbsNotYetAllowed = new Set<string>(
-    ALL_VERBS.filter((verb) => verb !== 'enable' && verb !== 'undrain'),
+    ALL_VERBS.filter((verb) => !['enable', 'drain', 'undrain'].includes(verb)),
   );
   for (const members of statesOf(kind)) {
     if (verbsNotYetAllowed.size === 0) break;

@@ -20,6 +20,7 @@ export const OPERATIONS: Readonly<Record<Verb, { readonly named: Operation; read
     reload: { named: 'none', pulledIn: 'none' },
     'daemon-reload': { named: 'none', pulledIn: 'none' },
     enable: { named: 'none', pulledIn: 'none' },
+    drain: { named: 'none', pulledIn: 'none' },
     undrain: { named: 'none', pulledIn: 'none' },
     'reset-failed': { named: 'none', pulledIn: 'none' },
     // A reboot starts the enabled member even if it was stopped, and so does the custom command below.

@@ -2,6 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { objectionsSinceConfirmation } from '../../../../src/act/plan/compare-plans.ts';
+import { acceptsInterruption } from '../../../../src/act/plan/drains.ts';
 import type { BalancerRuntime, LiveServer } from '../../../../src/model/backends.ts';
 import type { Observation } from '../../../../src/model/observation.ts';
 import { refuseConnections, START_MS } from '../../diagnose/world.ts';
@@ -27,22 +28,26 @@ const servers = (
   };
 };
 
-const leftDrained = (sinceMs = START_MS): Observation => ({
+const leftDrained = (sinceMs = START_MS, isDeliberate?: true): Observation => ({
   kind: 'leftDrained',
   node: 'node01',
-  response: [{ name: SERVER, target: { kind: 'instance', service: 'nginx', node: 'node01' }, sinceMs }],
+  response: [
+    { name: SERVER, target: { kind: 'instance', service: 'nginx', node: 'node01' }, sinceMs, isDeliberate },
+  ],
 });
 
-const site = (...observations: readonly Observation[]) =>
+const siteWith = (units: Readonly<Record<string, typeof STOPPED>>, observations: readonly Observation[]) =>
   smallCluster({
     services: {
       'php-fpm': {},
       nginx: { ...LISTENER, needs: [{ service: 'php-fpm', sameNode: true }] },
       haproxy: { needs: ['nginx'] },
     },
-    units: { 'haproxy@node02': STOPPED },
+    units: { 'haproxy@node02': STOPPED, ...units },
     observations: [loggedServers('node01'), ...observations],
   });
+
+const site = (...observations: readonly Observation[]) => siteWith({}, observations);
 
 describe('with the runtime API of HAProxy', () => {
   it.each([
@@ -126,6 +131,46 @@ describe('a server that an action has left drained', () => {
     const cluster = site(...STILL_DRAINED, leftDrained(START_MS - 86_400_000));
     expect(planOn(cluster, 'restart', 'nginx@node01').drains).toBeUndefined();
     expect(planOn(cluster, 'undrain', 'nginx@node01').drains).toHaveLength(1);
+  });
+});
+
+describe('a drain that the operator asks for', () => {
+  it.each(['nginx@node02', 'php-fpm@node02', 'node02'])(
+    'of %s needs only a plain yes, and no command',
+    (target) => {
+      const plan = planOn(site(servers(READY, READY)), 'drain', target);
+      expect(plan).toMatchObject({ refusals: [], commands: [], drains: [{ server: 'web-node02' }] });
+      expect(plan.confirmationText).toBeUndefined();
+    },
+  );
+
+  it.each([
+    ['it is the last server', servers(READY, DRAINED), /is the last server/u],
+    ['it is drained already', servers(DRAINED, READY), /no load balancer is known/u],
+    ['the socket may not be used', servers(undefined, undefined, { problem: 'no rights' }), /no rights/u],
+  ])('is refused if %s', (_, pools, refusal) => {
+    const plan = planOn(site(pools, leftDrained()), 'drain', 'nginx@node01');
+    expect(plan.refusals).toEqual([expect.stringMatching(refusal)]);
+  });
+
+  it('needs the name if HAProxy still uses a peer whose PHP has stopped', () => {
+    const cluster = siteWith({ 'php-fpm@node02': STOPPED }, [servers(READY, READY)]);
+    expect(planOn(cluster, 'drain', 'node01').confirmationText).toBe('node01');
+  });
+
+  it('never goes on without a peer, whatever risk was accepted', () => {
+    const { risk } = planOn(site(servers(READY, DRAINED)), 'restart', 'haproxy@node01');
+    const plan = { ...planOn(site(servers(READY, READY)), 'drain', 'node02'), risk };
+    expect([acceptsInterruption({ ...plan, verb: 'restart' }), acceptsInterruption(plan)]).toEqual([
+      true,
+      false,
+    ]);
+  });
+
+  it('outlasts a restart, and ends with an undrain', () => {
+    const cluster = site(servers(DRAINED, READY), leftDrained(START_MS, true));
+    expect(planOn(cluster, 'restart', 'nginx@node01').drains).toBeUndefined();
+    expect(planOn(cluster, 'undrain', 'nginx@node01').drains).toMatchObject([{ isLeftOver: true }]);
   });
 });
 

@@ -202,7 +202,7 @@ describe('a backend with fewer servers', () => {
   test('a backend server in maintenance causes a notice, not a warning', () => {
     expect(
       backendFindings(evaluateWithBackends(backendsAfterLogLine('web/web1 enters drain', ['web']))),
-    ).toEqual(['notice: HAProxy on node01 has server web1 of web in maintenance.']);
+    ).toEqual(['notice: HAProxy on node01 has server web1 of web drained or in maintenance.']);
   });
 
   test('unused database replicas in a backend are not a fault, whatever their last check error', () => {

@@ -1,0 +1,37 @@
+/** Chooses the targets of `:drain` and `:undrain`. */
+
+import { leftDrained } from '../diagnose/signals/after-actions.ts';
+import type { ActionRequest, ActionTarget } from '../model/action.ts';
+import { targetName } from '../model/actions/action-name.ts';
+import type { Topology } from '../model/topology.ts';
+import { selectedSubject } from './rows.ts';
+import type { AppState } from './state.ts';
+import { targetOf } from './subjects.ts';
+
+/** Whether the cluster has HAProxy, or a service with drain commands of its own. */
+export const hasDrainableBalancer = ({ services }: Topology): boolean =>
+  services.some(({ proxySyntax, drain }) => proxySyntax === 'haproxy' || drain !== undefined);
+
+const selectedTarget = (state: AppState): ActionTarget | undefined => {
+  const subject = selectedSubject(state);
+  return subject === undefined ? undefined : targetOf(subject);
+};
+
+/** Returns the request for the selected node or instance, or why there is none. Servers are drained one by one. */
+export const drainRequest = (state: AppState): ActionRequest | string => {
+  const target = selectedTarget(state);
+  return target === undefined || target.kind === 'step'
+    ? 'select one node, or one node of a service'
+    : { verb: 'drain', target };
+};
+
+/** Returns the request for the drained server that is closest to the selected row, or why there is none. */
+export const undrainRequest = (state: AppState): ActionRequest | string => {
+  const selected = selectedTarget(state);
+  const targets = leftDrained(state.cluster).map(({ target }) => target);
+  const target =
+    targets.find((one) => selected !== undefined && targetName(one) === targetName(selected)) ??
+    targets.find(({ node }) => node === selected?.node) ??
+    targets[0];
+  return target === undefined ? 'no server was left drained' : { verb: 'undrain', target };
+};
