@@ -194,7 +194,7 @@ const WARNING_LABELS = [
   'not proved',
   'quorum',
   'test',
-  'drain',
+  'balancer',
 ];
 
 /**

@@ -55,12 +55,12 @@ const drainEntries = (plans: readonly Plan[], detail: Detail): readonly Entry[] 
   const restoration = `${sentenceList(leftOver.map(({ name }) => name))} is put back once it is healthy.`;
   return [
     ...labelledEntries(
-      'drain',
+      'balancer',
       reasons.map((reason) => `Some requests will probably fail, because ${reason}.`),
       'flag',
     ),
-    ...optionalEntry('drain', fresh.length > 0 ? `${promise}${wait}` : undefined, 'ok'),
-    ...optionalEntry('drain', leftOver.length > 0 ? restoration : undefined, 'ok'),
+    ...optionalEntry('balancer', fresh.length > 0 ? `${promise}${wait}` : undefined, 'ok'),
+    ...optionalEntry('balancer', leftOver.length > 0 ? restoration : undefined, 'ok'),
     ...(detail === 'full' ? (plans[0]?.drains ?? []).flatMap(drainCommandLines) : []).flatMap((line) =>
       optionalEntry('', line),
     ),
@@ -70,7 +70,7 @@ const drainEntries = (plans: readonly Plan[], detail: Detail): readonly Entry[] 
 /** Names the servers of a drain that the operator has asked for. One that cannot be drained is a refusal. */
 const deliberateDrainEntries = ({ drains = [] }: Plan, detail: Detail): readonly Entry[] => [
   ...labelledEntries(
-    'drain',
+    'balancer',
     drains.map(({ name }) => `${name} gets no new requests. Nothing is stopped.`),
     'plain',
   ),

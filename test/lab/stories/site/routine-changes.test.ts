@@ -98,7 +98,7 @@ it('a drained node stays out of service through a restart, and its peer cannot b
   const session = await operator.open(120, 40);
   await session.until(HEALTHY);
   await session.press('2', 'g', 'j', ...paletteKeys('drain'));
-  await session.until(/Drain node02.*web\/node02 in haproxy on node01 gets no new requests/su);
+  await session.until(/Drain node02.*│ +web\/node02 in haproxy on node01 gets no new requests/su);
   await confirmDialog(session);
   await session.until(/node02 is drained, and gets no requests/u);
   expect(await serverStatus('node02')).toBe('DRAIN');
