@@ -72,6 +72,7 @@ ls ${APT_LISTS} | grep -q _Packages || { echo "This node has no package lists. R
 all=$(LC_ALL=C apt -qq -o Apt::Cmd::Disable-Script-Warning=true list --upgradable) || exit
 security() { printf '%s\n' "$all" | grep . | grep "$@" '^[^ ]*-security[, ]'; }
 echo "Pending updates: $(printf %s "$all" | grep -c .), of which security updates: $(security -c)."
+ls ${APT_LISTS} | grep -q -e '-security_.*_Packages' || echo "The node has no list of security updates, so some may be missing."
 echo "The package lists last changed on $(date -r ${APT_LISTS} +%F), and were not refreshed now."
 [ ! -e /run/reboot-required ] || echo "An installed update needs a reboot."
 { security; security -v; } | awk 'NR <= ${LISTED_UPDATES}; END { if (NR > ${LISTED_UPDATES}) print NR - ${LISTED_UPDATES} " more are not listed." }'

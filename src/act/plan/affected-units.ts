@@ -129,12 +129,12 @@ const bootTargetIfNeeded = ({ cluster, topology, target, snapshot }: ActionConte
 /** Returns the units that the verb applies to when the target is a whole node, in the topology's order. */
 const commandUnitsForNode = (input: ActionContext, factsOf: FactsOf): CommandUnits => {
   const { verb, topology } = input;
-  const { onNode, needsHealth } = verbs[verb];
+  const { onNode, needsHealth, actsOnBalancer } = verbs[verb];
   if (onNode === 'boot-target') return { units: bootTargetIfNeeded(input), leftDown: [] };
   const units = watchedOnNode(input).filter(
     (unit) =>
       // Containers and the units of `systemctl --user` cannot share a command with system units.
-      (verb === 'run' || isSystemUnit(unit)) &&
+      (verb === 'run' || actsOnBalancer || isSystemUnit(unit)) &&
       // An operator who stops all services of a node does not mean system services such as sshd.
       (onNode === 'units' || mainServices(topology).some((service) => hasUnit(service, unit))) &&
       isOffered(verb, factsOf(unit)),

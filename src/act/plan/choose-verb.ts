@@ -40,7 +40,7 @@ const betterVerb = (cluster: Cluster, requested: Verb, target: ActionTarget): Ch
   if (requested !== 'start') return undefined;
   const isDrained = cluster.facts.leftDrained
     .get(target.node)
-    ?.some((server) => targetName(server.target) === targetName(target));
+    ?.some((server) => !server.isDeliberate && targetName(server.target) === targetName(target));
   if (
     isDrained &&
     (target.kind === 'node' || isUp(unit)) &&

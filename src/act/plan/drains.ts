@@ -32,9 +32,15 @@ type Decision = Drain | string | undefined;
 /** An older drain is ended only on request, because somebody may have drained the server again for another reason. */
 const ADOPTED_WITHIN_MS = 3_600_000;
 
-const wasLeftDrained = ({ cluster, node, changes }: DrainInput, name: string): boolean => {
+/** Whether the operator has asked for the drain itself. It must then also cover a server that is down now. */
+const isDeliberate = ({ changes }: DrainInput): boolean => changesOfKind(changes, 'drain').length > 0;
+
+const alreadyOut = (name: string): string => `${name} is out of service already`;
+
+const wasLeftDrained = (input: DrainInput, name: string): boolean => {
+  const { cluster, node, changes } = input;
   const server = cluster.facts.leftDrained.get(node)?.find((one) => one.name === name);
-  if (server === undefined || changesOfKind(changes, 'drain').length > 0) return false;
+  if (server === undefined || isDeliberate(input)) return false;
   if (changesOfKind(changes, 'undrain').length > 0) return true;
   return !server.isDeliberate && cluster.atMs - server.sinceMs < ADOPTED_WITHIN_MS;
 };
@@ -55,7 +61,7 @@ const haproxyDecision = (input: DrainInput, membership: PoolMembership, isInterr
   const isLeftOver = wasLeftDrained(input, name) && server.live?.admin !== 'disabled';
   const peers = backend.servers.filter((peer) => peer !== server);
   const isUsed = server.live ? isInService(server.live) : state !== 'drained' && state !== 'down';
-  const needsDrain = isInterrupted && isUsed && peers.length > 0;
+  const needsDrain = (isDeliberate(input) || (isInterrupted && isUsed)) && peers.length > 0;
   const restartsBalancer =
     node === input.node && interruptedUnits(input.changes).includes(balancer.service.unit);
   if ((!needsDrain && !isLeftOver) || restartsBalancer) return undefined;
@@ -64,6 +70,7 @@ const haproxyDecision = (input: DrainInput, membership: PoolMembership, isInterr
     return `${balancer.service.name} on ${node} cannot drain a server: ${client ? `it has not loaded ${server.name}` : problem}`;
   const drain = { kind: 'haproxy', name, node, client, backend: backend.name, server: server.name } as const;
   if (!needsDrain) return { ...drain, isLeftOver: true };
+  if (server.live.admin !== 'ready') return alreadyOut(name);
   const hasPeer = peers.some((peer) => isInService(peer.live) && !isDrainedElsewhere(input, nameOf(peer)));
   return hasPeer ? drain : `${server.name} is the last server of ${membership.pool}`;
 };
@@ -71,7 +78,8 @@ const haproxyDecision = (input: DrainInput, membership: PoolMembership, isInterr
 const commandDrainName = ({ service, node }: InstanceState): string =>
   `${service} on ${node} in its balancer`;
 
-const isRecordedAsDrained = ({ facts }: Cluster, instance: InstanceState): boolean =>
+/** Whether the audit log says that the topology's command has drained the instance. */
+export const isRecordedAsDrained = ({ facts }: Cluster, instance: InstanceState): boolean =>
   facts.leftDrained.get(instance.node)?.some(({ name }) => name === commandDrainName(instance)) ?? false;
 
 const hasPeerInService = (input: DrainInput, front: InstanceState): boolean =>
@@ -94,7 +102,8 @@ const commandDecision = (
   const isLeftOver = wasLeftDrained(input, name);
   // The command would report an older drain as somebody else's, and the audit log would then forget it.
   const isOlderDrain = !isLeftOver && isRecordedAsDrained(input.cluster, front);
-  if ((!isInterrupted && !isLeftOver) || isOlderDrain) return undefined;
+  if (isOlderDrain) return isDeliberate(input) ? alreadyOut(name) : undefined;
+  if (!isInterrupted && !isLeftOver && !isDeliberate(input)) return undefined;
   if (!isSshUp(input.cluster, node))
     return `there is no ssh connection to ${node}, on which the drain command runs`;
   const address = nodeByName(input.cluster.inventory, front.node)?.address ?? front.node;
@@ -134,10 +143,7 @@ export const drainsOf = (input: DrainInput): Pick<Plan, 'drains' | 'undrained'> 
   const roughReloads = changesOfKind(changes, 'reload').filter(
     ({ unit }) => !serviceByUnit(topology, unit)?.keepsOldConfiguration,
   );
-  const interrupted = instancesWith(cluster, input, [
-    ...changesOfKind(changes, 'restart', 'drain'),
-    ...roughReloads,
-  ]);
+  const interrupted = instancesWith(cluster, input, [...changesOfKind(changes, 'restart'), ...roughReloads]);
   const decisions = instancesWith(
     cluster,
     input,

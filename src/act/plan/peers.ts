@@ -16,6 +16,7 @@ import { hasUnit } from '../../model/topology/service-units.ts';
 import type { Service } from '../../model/topology.ts';
 import type { UnitTraffic } from '../../model/traffic.ts';
 import { type PoolMembership, poolMemberships, unreadBalancer, withLocalProxies } from './balancers.ts';
+import { isRecordedAsDrained } from './drains.ts';
 
 /** An instance that would be interrupted, and the other instances of its service that keep running. */
 export type Takeover = {
@@ -118,7 +119,9 @@ export const peerSafety = (takeover: Takeover): Safety => {
   const isInMaintenance = (one: InstanceState): boolean =>
     maintenanceFor(cluster, instanceSubject(one)) !== undefined;
   // A peer in maintenance may be drained, or go down at any moment.
-  const available = takeover.peers.filter((peer) => !isInMaintenance(peer) || isInMaintenance(instance));
+  const available = takeover.peers
+    .filter((peer) => !isInMaintenance(peer) || isInMaintenance(instance))
+    .filter((peer) => !withLocalProxies(cluster, peer).some((front) => isRecordedAsDrained(cluster, front)));
   const working = [...available.filter(canTakeOver), ...available.filter(({ id }) => repairedBefore.has(id))];
   if (working.length === 0) return unproved('no other instance is known to be healthy and in service');
   const peers = working.filter((peer) => servesTheSame(takeover, peer));

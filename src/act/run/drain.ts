@@ -72,8 +72,11 @@ export const createDrainer = (
   /** Drains the servers. Resolves with the reason why the command must not be sent; usually with undefined. */
   const drainAll = async (): Promise<string | undefined> => {
     for (const drain of drains.filter(({ isLeftOver }) => !isLeftOver)) {
-      const { problem, isLastServer } = record(drain, await drainServer(context, drain));
+      const { problem, isLastServer, isDrained } = record(drain, await drainServer(context, drain));
       if (signal.aborted) return undefined;
+      // Whoever has taken the server out may put it back at any time.
+      if (problem === undefined && !isDrained && plan.verb === 'drain')
+        return `${drain.name} is out of service already`;
       if (problem === undefined) continue;
       if (!isLastServer || !acceptsInterruption(plan))
         return `${drain.name} could not be drained: ${problem}`;

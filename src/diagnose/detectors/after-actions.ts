@@ -13,14 +13,23 @@ import type { Detection, Detector } from './detector.ts';
 const drainedServers = (cluster: ClusterHealth): readonly Detection[] =>
   groupsOf(leftDrained(cluster), ({ target }) => targetName(target)).map((servers) => {
     const [{ target, sinceMs, isDeliberate }] = servers;
-    const state = isDeliberate ? 'drained' : 'still drained';
+    const names = sentenceList(servers.map(({ name }) => name));
+    if (isDeliberate)
+      return {
+        subjects: [target],
+        sinceMs,
+        reason: { kind: 'warning', text: 'drained', label: 'drained' },
+        why: `an operator has drained ${names}`,
+        summary: `${targetPhrase(target)} is drained from its load balancer.`,
+        impact: 'Put it back with :undrain in the console.',
+      };
     const command = actionCommand({ verb: 'undrain', target }, cluster.options.clusterFlags);
     return {
       subjects: [target],
       sinceMs,
-      reason: { kind: 'warning', text: state, label: 'drained' },
-      why: `${isDeliberate ? 'an operator' : 'an unfinished action'} has drained ${sentenceList(servers.map(({ name }) => name))}`,
-      summary: `${targetPhrase(target)} is ${state}, and gets no requests.`,
+      reason: { kind: 'warning', text: 'still drained', label: 'drained' },
+      why: `an unfinished action has drained ${names}`,
+      summary: `${targetPhrase(target)} is still drained, and gets no requests.`,
       impact: `Put it back with :undrain, or with "${command}".`,
     };
   });

@@ -71,8 +71,12 @@ const drainEntries = (plans: readonly Plan[], detail: Detail): readonly Entry[] 
 const deliberateDrainEntries = ({ drains = [] }: Plan, detail: Detail): readonly Entry[] => [
   ...labelledEntries(
     'balancer',
-    drains.map(({ name }) => `${name} gets no new requests. Nothing is stopped.`),
+    drains.map(({ name }) => `${name} gets no new requests.`),
     'plain',
+  ),
+  ...optionalEntry(
+    'effect',
+    drains.length > 0 ? 'Nothing is stopped, and all other traffic continues.' : undefined,
   ),
   ...(detail === 'full' ? drains : []).flatMap((drain) => optionalEntry('', drainCommandLines(drain)[0])),
 ];

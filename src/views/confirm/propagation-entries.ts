@@ -135,7 +135,10 @@ export const propagationEntries = (
     case 'reload':
       return reloadEntries(plan, topology);
     case 'drain':
-      return optionalEntry('to undo', 'Type :undrain. A restart or a reboot does not put it back.');
+      return optionalEntry(
+        'to undo',
+        'Type :undrain. A reload or restart of the balancer may also end the drain.',
+      );
     case 'undrain':
       return [];
     default:

@@ -100,7 +100,7 @@ it('a drained node stays out of service through a restart, and its peer cannot b
   await session.press('2', 'g', 'j', ...paletteKeys('drain'));
   await session.until(/Drain node02.*│ +web\/node02 in haproxy on node01 gets no new requests/su);
   await confirmDialog(session);
-  await session.until(/node02 is drained, and gets no requests/u);
+  await session.until(/node02 is drained from its load balancer/u);
   expect(await serverStatus('node02')).toBe('DRAIN');
 
   await session.press('g', ...paletteKeys('drain'));
@@ -110,6 +110,12 @@ it('a drained node stays out of service through a restart, and its peer cannot b
   const { exitCode, stdout } = await operator.run('restart', 'nginx@node02', '--confirm', 'nginx');
   expect(exitCode, stdout).toBe(0);
   await expect.poll(() => serverStatus('node02')).toBe('DRAIN');
+  // As in a reboot, HAProxy logs that the server goes down and comes up again.
+  await sh('node02', 'systemctl stop nginx');
+  await expect.poll(() => serverStatus('node02')).toBe('DOWN');
+  await sh('node02', 'systemctl start nginx');
+  await expect.poll(() => serverStatus('node02')).toBe('DRAIN');
+  await waitForStatusHeadline(operator, /node02 is drained from its load balancer/u);
 
   await session.press(...paletteKeys('undrain'));
   await confirmDialog(session);

@@ -1,6 +1,7 @@
 /** Tests which servers a plan drains. HAProxy runs on node01, and has one server on each of the two nodes. */
 
 import { describe, expect, it } from 'vitest';
+import { chooseVerb } from '../../../../src/act/plan/choose-verb.ts';
 import { objectionsSinceConfirmation } from '../../../../src/act/plan/compare-plans.ts';
 import { acceptsInterruption } from '../../../../src/act/plan/drains.ts';
 import type { BalancerRuntime, LiveServer } from '../../../../src/model/backends.ts';
@@ -146,11 +147,25 @@ describe('a drain that the operator asks for', () => {
 
   it.each([
     ['it is the last server', servers(READY, DRAINED), /is the last server/u],
-    ['it is drained already', servers(DRAINED, READY), /no load balancer is known/u],
+    ['it is drained already', servers(DRAINED, READY), /out of service already/u],
     ['the socket may not be used', servers(undefined, undefined, { problem: 'no rights' }), /no rights/u],
   ])('is refused if %s', (_, pools, refusal) => {
     const plan = planOn(site(pools, leftDrained()), 'drain', 'nginx@node01');
     expect(plan.refusals).toEqual([expect.stringMatching(refusal)]);
+  });
+
+  it('covers a server that is down, which would get requests as soon as it starts', () => {
+    const cluster = siteWith({ 'nginx@node02': STOPPED }, [servers(READY, { admin: 'ready', isUp: false })]);
+    expect(planOn(cluster, 'drain', 'node02')).toMatchObject({
+      refusals: [],
+      drains: [{ server: 'web-node02' }],
+    });
+  });
+
+  it('is refused for a service that is in no pool', () => {
+    expect(planOn(site(servers(READY, READY)), 'drain', 'haproxy@node01').refusals).toEqual([
+      expect.stringContaining('no load balancer is known'),
+    ]);
   });
 
   it('needs the name if HAProxy still uses a peer whose PHP has stopped', () => {
@@ -167,8 +182,10 @@ describe('a drain that the operator asks for', () => {
     ]);
   });
 
-  it('outlasts a restart, and ends with an undrain', () => {
+  it('outlasts a restart and a start, and ends with an undrain', () => {
     const cluster = site(servers(DRAINED, READY), leftDrained(START_MS, true));
+    const target = { kind: 'instance', service: 'nginx', node: 'node01' } as const;
+    expect(chooseVerb(cluster, 'start', [target]).verb).toBe('start');
     expect(planOn(cluster, 'restart', 'nginx@node01').drains).toBeUndefined();
     expect(planOn(cluster, 'undrain', 'nginx@node01').drains).toMatchObject([{ isLeftOver: true }]);
   });
@@ -182,6 +199,16 @@ describe('with the commands of the topology', () => {
     expect(planOn(smallCluster({ services }), 'restart').drains).toMatchObject([
       { node: 'node02', run: ['lb', 'out', 'node01', '10.0.0.1'], undo: ['lb', 'in', 'node01'] },
     ]);
+  });
+
+  it('a drained peer does not make a stop safe', () => {
+    const target = { kind: 'instance', service: 'app', node: 'node02' } as const;
+    const response = [{ name: 'app on node02 in its balancer', target, sinceMs: START_MS }];
+    const confirmationWith = (...observations: readonly Observation[]) =>
+      planOn(smallCluster({ services, observations }), 'stop').confirmationText;
+    expect([confirmationWith(), confirmationWith({ kind: 'leftDrained', node: 'node02', response })]).toEqual(
+      [undefined, 'app'],
+    );
   });
 
   it('the last instance is not drained', () => {
