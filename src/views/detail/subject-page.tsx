@@ -110,6 +110,9 @@ const ServicePage = ({ service }: { readonly service: ServiceState }) => {
   const { instances, services } = useSelector(shownHealthOf);
   const topology = useSelector((state) => state.topology);
   const spec = serviceByName(topology, service.name);
+  const members = service.instances.flatMap((id) => instances.get(id) ?? []);
+  // A job has no process and no check. Its unit says when it ran, and when it runs next.
+  const onlyJob = spec?.job && members.length === 1 ? members[0] : undefined;
   const level = !useSelector(isOneHost) && topology.levels.find(({ number }) => number === spec?.level);
   return (
     <VerdictPage name={spec?.title ?? service.name} subject={services.get(service.name) ?? service}>
@@ -122,8 +125,9 @@ const ServicePage = ({ service }: { readonly service: ServiceState }) => {
       <ServiceWhySection service={service} />
       <QuorumSection service={service} />
       <Section title="Nodes">
-        <InstanceList instances={service.instances.flatMap((id) => instances.get(id) ?? [])} namedBy="node" />
+        <InstanceList instances={members} namedBy="node" />
       </Section>
+      {onlyJob && <UnitSection instance={onlyJob} />}
       {spec && (
         <>
           <TableSections />

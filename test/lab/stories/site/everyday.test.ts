@@ -22,6 +22,9 @@ it("an operator can do daily tasks in one console: find a busy process, run a ti
   await pressAndConfirm(session, 'backup', 'Run backup on node01 now');
   await session.until(/backup@node01 +done in/u);
   await sh('node01', 'test -e /run/backup-done');
+  await session.press('esc', '1', '/', 'backup', 'enter', 'g', 'enter');
+  await session.until(/Nodes.*started by +backup\.timer.*next /su);
+  await session.press('esc');
 
   await sh(
     'node02',
