@@ -208,6 +208,12 @@ testSampleScenes([
     shows: ['2 instances marked · chainfire', 'node01 ● ok ssh up ◆'],
   },
   {
+    name: 'node-marked',
+    situation: 'healthy',
+    keys: ['2', ' '],
+    shows: ['9 marked on node01'],
+  },
+  {
     name: 'actions-rollout',
     situation: 'healthy',
     keys: ['4'],

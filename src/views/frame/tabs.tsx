@@ -22,10 +22,12 @@ const NOTE_MIN_COLUMNS = 16;
 
 type Tab = { readonly label: string; readonly isOpen: boolean; readonly view?: MainView };
 
-/** The mark of a node covers all its instances, so both are counted. */
+/** The mark of a node covers all its instances, whose number alone could be taken for a number of nodes. */
 const marksText = (marks: AppState['ui']['marks']): string => {
-  const nodeCount = new Set([...marks].map((id) => splitInstanceId(id).node)).size;
-  return `${plural(marks.size, 'instance')} marked on ${plural(nodeCount, 'node')}`;
+  const [node, ...otherNodes] = new Set([...marks].map((id) => splitInstanceId(id).node));
+  return otherNodes.length === 0
+    ? `${marks.size} marked on ${node}`
+    : `${plural(marks.size, 'instance')} marked`;
 };
 
 /** What narrows or explains the current list; empty if nothing does. */
