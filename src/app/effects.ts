@@ -65,7 +65,7 @@ export const effectHandlers = (parts: EffectParts): EffectHandlers<AppEffectKind
       const connectionWhileOpen = (node: NodeName) =>
         isRemotePageOpen(store.getState(), request) ? connections()?.connection(node) : undefined;
       const { cluster } = store.getState();
-      const lines = await readPage(request, cluster, connectionWhileOpen, session().sudoMode);
+      const lines = await readPage(request, cluster, connectionWhileOpen, session().sudoMode());
       store.dispatch({ kind: 'remote-page', remotePage: { request, lines } });
     },
     'read-journals': () => session().collectEvents(),

@@ -398,8 +398,8 @@ export const createSession = ({
       if (text === undefined) await observeAudit();
       else onProblem(text);
     },
-    /** How a command becomes root on the nodes. */
-    sudoMode,
+    /** Returns how a command becomes root on the nodes; undefined in read-only mode, where none may. */
+    sudoMode: (): SudoMode | undefined => rootAccessWith(undefined)?.mode,
     /** Runs the collectors whose data only the events view shows. */
     collectEvents,
     start: () => {

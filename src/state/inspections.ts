@@ -11,7 +11,11 @@ import { remotePageSubject } from './remote-page.ts';
 import { markedTargets } from './resolve-target.ts';
 import type { AppState } from './state.ts';
 
-const NOT_LIVE = 'a recording is shown, so no command can run';
+/** Why no inspection can run, by the source of the data. */
+const NOT_LIVE = {
+  past: 'a recording is shown, so no command can run',
+  demo: "the demo's nodes have no real disks, packages or databases",
+};
 
 const pageRequest = (
   subject: string,
@@ -27,7 +31,7 @@ const pageRequest = (
 
 /** Returns the request for the nodes on which a typed command would run, or why there is none. */
 export const diskUsageRequest = (state: AppState): RemotePageRequest | string => {
-  if (state.mode.source === 'past') return NOT_LIVE;
+  if (state.mode.source !== 'live') return NOT_LIVE[state.mode.source];
   const input = newCommandLine(state);
   if (typeof input === 'string') return input;
   const nodes = input.targets.map(({ node }) => node);
@@ -36,7 +40,7 @@ export const diskUsageRequest = (state: AppState): RemotePageRequest | string =>
 
 /** Returns the request for the marked nodes, or else for all nodes, or why there is none. */
 export const updatesRequest = (state: AppState): RemotePageRequest | string => {
-  if (state.mode.source === 'past') return NOT_LIVE;
+  if (state.mode.source !== 'live') return NOT_LIVE[state.mode.source];
   const markedNodes = [...new Set(markedTargets(state).map(({ node }) => node))];
   const nodes = markedNodes.length > 0 ? markedNodes : state.inventory.nodes.map(({ name }) => name);
   return pageRequest(`on ${nodeRanges(nodes)}`, UPDATES, nodes, { needsRoot: false });
@@ -61,7 +65,7 @@ const portOf = ({ checks, inspections }: Service): number | undefined => {
  * need not be selected.
  */
 export const inspectionRequest = (state: AppState, name: InspectionName): RemotePageRequest | string => {
-  if (state.mode.source === 'past') return NOT_LIVE;
+  if (state.mode.source !== 'live') return NOT_LIVE[state.mode.source];
   const services = servicesWithInspection(state, name);
   const subject = remotePageSubject(state);
   const selectedName = typeof subject === 'string' ? undefined : subject.service;

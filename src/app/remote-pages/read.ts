@@ -165,12 +165,14 @@ const inspect = async (
 };
 
 /** Runs a command that only reads, as root if it needs that. */
-const readInspection: Reader = async ({ run }, cluster, connectionTo, sudo = 'none') =>
-  run === undefined
-    ? []
-    : readOnNodes(run.nodes, cluster, connectionTo, (connection) =>
-        run.needsRoot ? inspect(connection, run.customCommand, sudo) : runOn(connection, run.customCommand),
-      );
+const readInspection: Reader = async ({ run }, cluster, connectionTo, sudo) => {
+  if (run === undefined) return [];
+  const { customCommand, nodes, needsRoot } = run;
+  if (!needsRoot)
+    return readOnNodes(nodes, cluster, connectionTo, (connection) => runOn(connection, customCommand));
+  if (sudo === undefined) return [{ text: 'This command needs root, so it does not run in read-only mode.' }];
+  return readOnNodes(nodes, cluster, connectionTo, (connection) => inspect(connection, customCommand, sudo));
+};
 
 const READERS: Readonly<Record<RemotePageKind, Reader>> = {
   differences: readDifferences,
@@ -183,7 +185,10 @@ const READERS: Readonly<Record<RemotePageKind, Reader>> = {
 /** The length of a page is limited because all its lines are rendered, including those scrolled out of view. */
 const LINES_MAX = 500;
 
-/** Reads the page of any kind. `sudo` is how an inspection becomes root. Never rejects: an error becomes a line. */
+/**
+ * Reads the page of any kind. `sudo` is how an inspection becomes root, and is absent in read-only mode. Never rejects:
+ * an error becomes a line.
+ */
 export const readPage: Reader = async (request, cluster, connectionTo, sudo) => {
   const lines = await READERS[request.kind](request, cluster, connectionTo, sudo).catch(() => [
     { text: 'The answers of the nodes could not be read.' },

@@ -30,6 +30,16 @@ const isOpen = (store: AppStore): boolean => store.getState().ui.palette !== und
 const SELECT_NODE02 = ['l', 'j', 'j'];
 
 describe('the command palette', () => {
+  it.each(['updates', 'disk usage'])('runs ":%s" on real nodes, but not in the demo', (command) => {
+    const opensPage = (source: 'live' | 'demo'): boolean => {
+      const { store } = openPalette('healthy', [], { source });
+      typeText(store, command);
+      press(store, ['enter']);
+      return store.getState().remotePage !== undefined;
+    };
+    expect([opensPage('live'), opensPage('demo')]).toEqual([true, false]);
+  });
+
   it.each([
     ['top', 'units (top)'],
     ['ssh', 'shell on node02 (ssh)'],
