@@ -34,7 +34,7 @@ it.each([
 
 it('text goes into the filter when Esc and / arrive in the same read', async () => {
   const cluster = await openWithInstanceSelected();
-  expect(await cluster.screen.press('r', '\u001b/recovery')).toMatch(/^ \/ fiberlbrecovery/mu);
+  expect(await cluster.screen.press('r', '\u001b/recovery')).toMatch(/^ \/ recovery▏/mu);
   expectNoActionRan(cluster);
 });
 
