@@ -132,7 +132,7 @@ const readOnNodes = async (
 ): Promise<readonly RemotePageLine[]> => {
   const readOn = async (node: NodeName): Promise<CommandOutput> => {
     const connection = isSshUp(cluster, node) ? connectionTo(node) : undefined;
-    return connection ? read(connection) : { node, end: 'no ssh connection', text: '' };
+    return connection ? { ...(await read(connection)), node } : { node, end: 'no ssh connection', text: '' };
   };
   const queue = new PQueue({ concurrency: NODES_AT_ONCE });
   return groupedOutput(await queue.addAll(nodes.map((node) => () => readOn(node))));
