@@ -27,6 +27,15 @@ export const freePort = async (): Promise<number> => {
   return typeof address === 'object' && address !== null ? address.port : 0;
 };
 
+/**
+ * Returns the lines of sshd_config with `HOME` set to this folder. Otherwise bash would run the developer's .bashrc
+ * for each command, and whatever that prints would be part of the output. sshd uses only the first `SetEnv` line.
+ */
+const withHome = (settings: readonly string[], home: string): readonly string[] => {
+  const environment = settings.find((line) => line.startsWith('SetEnv ')) ?? 'SetEnv';
+  return [`${environment} HOME=${home}`, 'PermitUserRC no', ...settings];
+};
+
 /** `settings`: further lines of sshd_config. */
 export const startSshd = async (...settings: readonly string[]): Promise<Sshd> => {
   const directory = mkdtempSync(join(tmpdir(), 'pt-sshd-'));
@@ -43,7 +52,7 @@ export const startSshd = async (...settings: readonly string[]): Promise<Sshd> =
     'StrictModes no',
     // Without PAM, sshd lets nobody into an account whose password is locked.
     `UsePAM ${process.getuid?.() === 0 ? 'yes' : 'no'}`,
-    ...settings,
+    ...withHome(settings, directory),
   ];
   writeFileSync(path('sshd_config'), `${sshdConfig.join('\n')}\n`);
   const sshConfig = [
