@@ -33,8 +33,8 @@ const mayAccess = ({ account }: UnitFollowUp, part: PathPart, access: Access): b
 
 const modeText = ({ mode, owner }: PathPart): string => `mode ${mode.toString(8)}, owner ${owner}`;
 
-const denial = ({ settings }: UnitFollowUp, part: PathPart, access: Access): Obstacle => {
-  const verb = access === 'write' ? 'write to' : access;
+const denial = ({ settings }: UnitFollowUp, part: PathPart, ...denied: readonly Access[]): Obstacle => {
+  const verb = denied.map((access) => (access === 'write' ? 'write to' : access)).join(' or ');
   const user = settings?.user ?? 'its user';
   return {
     why: `${user} may not ${verb} ${part.path} (${modeText(part)})`,
@@ -129,12 +129,12 @@ export const deniedPathObstacle = (followUp: UnitFollowUp, facts: PathFacts): Ob
   const last = facts.end === 'hidden' ? undefined : facts.parts.at(-1);
   // A new file needs the right to write to its folder.
   const wanted = facts.end === 'missing' ? (['write'] as const) : (['read', 'write'] as const);
-  const denied = last && wanted.find((access) => !mayAccess(followUp, last, access));
+  const denied = wanted.filter((access) => last !== undefined && !mayAccess(followUp, last, access));
   return (
     hiddenBySandbox(followUp, facts) ??
     closedFolder(followUp, facts) ??
     (facts.format === 'script' || facts.format === 'binary' ? fileObstacle(followUp, facts) : undefined) ??
-    (last && denied ? denial(followUp, last, denied) : undefined) ??
+    (last && denied.length > 0 ? denial(followUp, last, ...denied) : undefined) ??
     (followUp.account?.uid ? repaired(facts) : undefined)
   );
 };

@@ -87,6 +87,19 @@ it('names the folder that an account may not enter, or write to', async () => {
 });
 
 it.each([
+  [0o600, 'read or write to'],
+  [0o644, 'write to'],
+  [0o622, 'read'],
+])('names each right that an account lacks for a file, case %#', async (mode, rights) => {
+  const path = join(newFolder(), 'dump');
+  writeFileSync(path, '');
+  chmodSync(path, mode);
+  expect(deniedPathObstacle(STRANGER, (await lookAt(path)).facts)?.why).toContain(
+    `may not ${rights} ${path} (mode ${mode.toString(8)}`,
+  );
+});
+
+it.each([
   ['nohup ./server >log 2>&1 &', true],
   ['./server & echo $! >pid', true],
   ['cd /srv && ./server >log 2>&1', false],

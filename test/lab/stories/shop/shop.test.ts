@@ -293,7 +293,8 @@ describe('the console on a cluster without a topology file', () => {
       printf '[Timer]\\nOnCalendar=*:*:0/3\\nAccuracySec=100ms\\n' >${settings}/often.conf; ${reloadTimer}`,
     );
     const session = await operatorWithoutConfig().open(80, 24);
-    const permissionError = pattern`${downOn('shop-backup', 'node03', 'it has no permission for a file')}`;
+    // The first headline has only the job's error. This one follows once the file's mode has been read.
+    const permissionError = pattern`${downOn('shop-backup', 'node03', 'postgres may not read or write')}`;
     await session.until(permissionError);
     const runs = new Set<string>();
     const unexpectedFrames = new Set<string>();
@@ -307,7 +308,7 @@ describe('the console on a cluster without a topology file', () => {
     await frameWatcher;
     expect([...unexpectedFrames]).toEqual([]);
     await session.press(...paletteKeys('next steps'));
-    await session.until(/^ check its access to \S+shop\.sql: shop-backup on node03 *\n +why /m);
+    await session.until(/^ let postgres read or write to \S+shop\.sql\b/m);
     await onHost('node03', 'chown', 'postgres', dump);
     await session.until(healthyHeadline);
   });
