@@ -13,6 +13,7 @@ import {
   makeUnit,
   nodeName,
   START_MS,
+  type World,
   withObservations,
   worldWithNodes,
 } from '../../diagnose/world.ts';
@@ -50,8 +51,8 @@ export type Setup = {
   readonly observations?: readonly Observation[];
 };
 
-/** Returns the evaluated cluster after a few polls, with ssh up and one systemd snapshot on every node. */
-export const smallCluster = (setup: Setup = {}): Cluster => {
+/** Returns the facts after a few polls, with ssh up and one systemd snapshot on every node. */
+export const smallWorld = (setup: Setup = {}): World => {
   const {
     services = { app: {} },
     nodes = 2,
@@ -107,8 +108,11 @@ export const smallCluster = (setup: Setup = {}): Cluster => {
       },
     ]);
   }
-  return evaluateWorld(withObservations(world, observations));
+  return withObservations(world, observations);
 };
+
+/** Returns the evaluated cluster of `smallWorld`. */
+export const smallCluster = (setup: Setup = {}): Cluster => evaluateWorld(smallWorld(setup));
 
 /** Plans the verb for a target such as `app@node01` or `node01`. */
 export const planOn = (

@@ -1,0 +1,76 @@
+/** Runs a drain and an undrain through the topology's commands. The balancer is a folder with a file per drained node. */
+
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { systemClock } from '../../../../src/lib/clock.ts';
+import type { Verb } from '../../../../src/model/action.ts';
+import type { Observation } from '../../../../src/model/observation.ts';
+import { createLocalConnection } from '../../../../src/observe/ssh/local-connection.ts';
+import { createRunnerFixture } from '../../../helpers/runner-fixture.ts';
+import { planOn, smallWorld } from '../../../unit/act/plan/small-cluster.ts';
+import { afterPolls, evaluateWorld, START_MS, withSnapshot } from '../../../unit/diagnose/world.ts';
+
+const SERVER = 'app on node01 in its balancer';
+
+const setUp = async (observations: readonly Observation[] = []) => {
+  const balancer = mkdtempSync(join(tmpdir(), 'pt-balancer-'));
+  onTestFinished(() => rmSync(balancer, { recursive: true }));
+  const file = join(balancer, '{node}');
+  const drain = { run: ['sh', '-c', '[ ! -e "$0" ] || exit 3; touch "$0"', file], undo: ['rm', file] };
+  const app = { checks: [{ id: 'port', kind: 'tcp', port: 80 }], interchangeable: true, drain };
+  let world = smallWorld({ services: { app }, observations });
+  let cluster = evaluateWorld(world);
+  const pollNow = (node: string): void => {
+    world = withSnapshot(afterPolls(world, 1), node, cluster.facts.units.get(node)?.units ?? []);
+    cluster = evaluateWorld(world);
+  };
+  const connection = createLocalConnection('node01', 4, systemClock);
+  onTestFinished(() => connection.close());
+  const { runner, auditRecords } = await createRunnerFixture(
+    { connection: () => connection },
+    {
+      topology: cluster.topology,
+      inventory: cluster.inventory,
+      cluster: () => cluster,
+      pollNow,
+      clock: { ...systemClock, now: () => world.nowMs },
+    },
+  );
+  return { balancer, auditRecords, run: (verb: Verb) => runner.execute(planOn(cluster, verb)) };
+};
+
+it('a drain runs its command, leaves the server out, and records that in the audit log', async () => {
+  const { balancer, auditRecords, run } = await setUp();
+  expect(await run('drain')).toMatchObject({
+    outcome: 'unverified',
+    message: `the drain command has run, but its balancer cannot be asked; drained: ${SERVER}`,
+  });
+  expect(readdirSync(balancer)).toEqual(['node01']);
+  expect(auditRecords().at(-1)).toMatchObject({ leftDrained: [SERVER] });
+});
+
+it('a drain is refused, and claims nothing, if somebody takes the server out after the confirmation', async () => {
+  const { balancer, auditRecords, run } = await setUp();
+  writeFileSync(join(balancer, 'node01'), '');
+  expect(await run('drain')).toMatchObject({
+    outcome: 'refused',
+    message: expect.stringContaining(`${SERVER} is out of service already`),
+  });
+  expect(readdirSync(balancer)).toEqual(['node01']);
+  expect(auditRecords().at(-1)).not.toHaveProperty('leftDrained');
+});
+
+it('an undrain puts back the server that a drain has left out', async () => {
+  const target = { kind: 'instance', service: 'app', node: 'node01' } as const;
+  const response = [{ name: SERVER, target, sinceMs: START_MS, isDeliberate: true as const }];
+  const { balancer, auditRecords, run } = await setUp([{ kind: 'leftDrained', node: 'node01', response }]);
+  writeFileSync(join(balancer, 'node01'), '');
+  expect(await run('undrain')).toMatchObject({
+    outcome: 'succeeded',
+    message: expect.stringContaining(`${SERVER} is back in service`),
+  });
+  expect(readdirSync(balancer)).toEqual([]);
+  expect(auditRecords().at(-1)).not.toHaveProperty('leftDrained');
+});
