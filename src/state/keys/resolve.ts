@@ -52,6 +52,16 @@ const resolveIfIgnored = (state: AppState, chord: Chord): Resolution | undefined
   }
 };
 
+/** A key that starts an action in the tree is refused elsewhere, because silence would leave open whether it ran. */
+const resolveUnbound = (state: AppState, chord: Chord): Resolution => {
+  const action = bindingsOf(state).find(
+    ({ risk, scopes, chords }) => risk && scopes.includes('tree') && chords.includes(chord),
+  );
+  if (action === undefined) return { kind: 'none' };
+  const reason = `Nothing was run: ${chordLabel(chord)} does not work in this view.`;
+  return { kind: 'refused', command: action.command, reason };
+};
+
 export const resolve = (state: AppState, chord: Chord): Resolution => {
   if (state.ui.isTerminalHandedOver) return { kind: 'none' };
   const ignored = resolveIfIgnored(state, chord);
@@ -67,8 +77,9 @@ export const resolve = (state: AppState, chord: Chord): Resolution => {
       : { kind: 'refused', command: binding.command, reason: available };
   }
   if (scopes.includes('confirm')) return { kind: 'stray' };
+  if (!takesText(state)) return resolveUnbound(state, chord);
   const text = textOf(chord);
-  return text !== undefined && takesText(state) ? { kind: 'text', text } : { kind: 'none' };
+  return text === undefined ? { kind: 'none' } : { kind: 'text', text };
 };
 
 const takesText = (state: AppState): boolean =>

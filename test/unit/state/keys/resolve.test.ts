@@ -33,6 +33,14 @@ describe('resolve', () => {
     expect(store.getState().ui.notice).toMatchObject({ tone: 'refused', text: 'nothing here has failed' });
   });
 
+  it.each(['r', 'F', '!'])('the action key %s says that it does not work in the log view', (chord) => {
+    const store = sampleStore('healthy');
+    press(store, ['L']);
+    press(store, [chord]);
+    expect(store.getState().ui.notice?.text).toBe(`Nothing was run: ${chord} does not work in this view.`);
+    expect(store.getState().ui.ignored).toBe(chord === '!' ? 'text' : undefined);
+  });
+
   it('a command line that is typed after a refused ! does not act as keys, such as q', () => {
     const store = sampleStore('healthy');
     press(store, ['/', ...'nothing', 'enter', '!']);
