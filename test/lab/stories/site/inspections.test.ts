@@ -67,4 +67,10 @@ it('lists the pending updates without sudo, and does not take missing package li
   expect(session.text()).toMatch(
     /Pending updates: 2, of which security updates: 1\..*needs a reboot\.\s+nginx\/stable-security .*curl\/stable /su,
   );
+
+  const warning = 'The node has no list of security updates';
+  expect(session.text()).not.toContain(warning);
+  await sh('node01', 'sed -i /security/d /etc/apt/sources.list; apt-get -qq update');
+  await session.press('esc', ...paletteKeys('updates'));
+  await session.until(new RegExp(`of which security updates: 0\\.\\s+${warning}`, 'u'));
 });

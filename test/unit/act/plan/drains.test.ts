@@ -201,6 +201,17 @@ describe('with the commands of the topology', () => {
     ]);
   });
 
+  it('the drain of a node covers its containers together with its units', () => {
+    const cluster = smallCluster({
+      services: { ...services, shop: { ...services.app, unit: 'docker/shop' } },
+    });
+    expect(planOn(cluster, 'drain', 'node01')).toMatchObject({
+      refusals: [],
+      commands: [],
+      drains: [{ name: 'app on node01 in its balancer' }, { name: 'shop on node01 in its balancer' }],
+    });
+  });
+
   it('a drained peer does not make a stop safe', () => {
     const target = { kind: 'instance', service: 'app', node: 'node02' } as const;
     const response = [{ name: 'app on node02 in its balancer', target, sinceMs: START_MS }];
