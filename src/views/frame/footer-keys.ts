@@ -64,13 +64,21 @@ const offeredBindings = (state: AppState): readonly Binding[] =>
     })
     .toSorted((one, other) => rank(state, one) - rank(state, other));
 
+const UNLOCKS_SHORTLY = 'unlocks shortly';
+
 /** Why the key for yes does not work yet. */
 const confirmDisabledText = ({ ui: { dialog, unreadable } }: AppState): string => {
   if (dialog?.awaitsNodes) return 'waits: checking the nodes …';
   if (dialog?.kind === 'confirm' && dialog.update === 'changed') return 'after enter';
   if (dialog?.kind === 'confirm' && dialog.typed !== (dialog.plan.confirmationText ?? ''))
     return 'after the name';
-  return unreadable === undefined ? 'unlocks shortly' : 'after the last page';
+  return unreadable === undefined ? UNLOCKS_SHORTLY : 'after the last page';
+};
+
+/** The keys that accept a plan work only after a moment or a typed name. Without colours, only text can show that. */
+const tooEarlyText = (state: AppState, { command }: Binding): string | undefined => {
+  if (command === 'confirm') return confirmDisabledText(state);
+  return command === 'acknowledge-change' ? UNLOCKS_SHORTLY : undefined;
 };
 
 /** Returns as many keys as fit into `columns`, with those in `ALWAYS_LISTED` last. */
@@ -80,9 +88,7 @@ export const footerKeys = (state: AppState, columns: number, ascii: boolean): re
     const title = titleOf(state, binding);
     const label = bindingLabel(state, { ...binding, title }, ascii) ?? '';
     if (binding.chords.length === 0) return { label, title: '', isEnabled };
-    // The confirm key works only after a moment or a typed name. Without colours, only its text can show that.
-    const isTooEarly = binding.command === 'confirm' && !isEnabled;
-    return { label, title: isTooEarly ? confirmDisabledText(state) : title, isEnabled };
+    return { label, title: isEnabled ? title : (tooEarlyText(state, binding) ?? title), isEnabled };
   };
   const widthOf = ({ label, title }: FooterKey): number => width(`${label} ${title}`.trim()) + KEY_GAP;
   const isTrailing = ({ command }: Binding): boolean => ALWAYS_LISTED.includes(command);

@@ -13,6 +13,7 @@ import { planOf } from '../../../src/state/dialog.ts';
 import { press } from '../../../src/state/keys/resolve.ts';
 import type { AppStore } from '../../../src/state/store.ts';
 import { dialogEntries } from '../../../src/views/confirm/confirmation.ts';
+import { footerKeys } from '../../../src/views/frame/footer-keys.ts';
 import { planInDialog, withPlanner } from '../../helpers/planner.ts';
 import { sampleStore } from '../../helpers/sample-cluster.ts';
 import { waitFor } from '../../helpers/wait-for.ts';
@@ -166,6 +167,17 @@ it('requires Enter after a pause to acknowledge a changed plan, before the name 
     false,
     true,
   ]);
+});
+
+it('offers Enter for a changed plan only once the key works', () => {
+  const { store, pauseTyping, replacePlan } = openConfirmation();
+  const titleOfEnter = () =>
+    footerKeys(store.getState(), 80, false).find(({ label }) => label === 'enter')?.title;
+  pauseTyping();
+  replacePlan({ gated: false });
+  expect(titleOfEnter()).toBe('unlocks shortly');
+  pauseTyping();
+  expect(titleOfEnter()).toBe('use the new plan');
 });
 
 it.each([

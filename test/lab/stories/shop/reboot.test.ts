@@ -82,6 +82,6 @@ it('the reboot confirmation warns of each service that may not start again', asy
   await screen.until((text) => warnings.every((warning) => warning.test(unwrapText(text))));
   // A warning that comes after the dialog was ready must be acknowledged first.
   await expect
-    .poll(() => (screen.text().includes('The plan has changed') ? screen.press('enter') : screen.text()))
+    .poll(() => (screen.text().includes('enter use the new plan') ? screen.press('enter') : screen.text()))
     .toMatch(/Type "\S+" to continue/u);
 });
