@@ -38,7 +38,11 @@ const denial = ({ settings }: UnitFollowUp, part: PathPart, ...denied: readonly 
   const user = settings?.user ?? 'its user';
   return {
     why: `${user} may not ${verb} ${part.path} (${modeText(part)})`,
-    remedy: `let ${user} ${verb} ${part.path}`,
+    // With several missing rights, the needed one is unknown, and the right to write to a key would be harmful.
+    remedy:
+      denied.length > 1
+        ? `give ${user} the access it needs to ${part.path}`
+        : `let ${user} ${verb} ${part.path}`,
   };
 };
 

@@ -87,16 +87,17 @@ it('names the folder that an account may not enter, or write to', async () => {
 });
 
 it.each([
-  [0o600, 'read or write to'],
-  [0o644, 'write to'],
-  [0o622, 'read'],
-])('names each right that an account lacks for a file, case %#', async (mode, rights) => {
+  ['read or write to', 0o600, 'the access it needs to'],
+  ['write to', 0o644, 'write to'],
+  ['read', 0o622, 'read'],
+])('says that an account may not %s a file', async (rights, mode, remedy) => {
   const path = join(newFolder(), 'dump');
   writeFileSync(path, '');
   chmodSync(path, mode);
-  expect(deniedPathObstacle(STRANGER, (await lookAt(path)).facts)?.why).toContain(
-    `may not ${rights} ${path} (mode ${mode.toString(8)}`,
-  );
+  expect(deniedPathObstacle(STRANGER, (await lookAt(path)).facts)).toEqual({
+    why: expect.stringContaining(`may not ${rights} ${path} (mode ${mode.toString(8)}`),
+    remedy: expect.stringContaining(`${remedy} ${path}`),
+  });
 });
 
 it.each([

@@ -308,7 +308,7 @@ describe('the console on a cluster without a topology file', () => {
     await frameWatcher;
     expect([...unexpectedFrames]).toEqual([]);
     await session.press(...paletteKeys('next steps'));
-    await session.until(/^ let postgres read or write to \S+shop\.sql\b/m);
+    await session.until(/^ give postgres the access it needs to \S+shop\.sql\b/m);
     await onHost('node03', 'chown', 'postgres', dump);
     await session.until(healthyHeadline);
   });
