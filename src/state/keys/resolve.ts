@@ -58,7 +58,7 @@ const resolveUnbound = (state: AppState, chord: Chord): Resolution => {
     ({ risk, scopes, chords }) => risk && scopes.includes('tree') && chords.includes(chord),
   );
   if (action === undefined) return { kind: 'none' };
-  const reason = `Nothing was run: ${chordLabel(chord)} does not work in this view.`;
+  const reason = `The key ${chordLabel(chord)} does not work in this view.`;
   return { kind: 'refused', command: action.command, reason };
 };
 

@@ -37,7 +37,7 @@ describe('resolve', () => {
     const store = sampleStore('healthy');
     press(store, ['L']);
     press(store, [chord]);
-    expect(store.getState().ui.notice?.text).toBe(`Nothing was run: ${chord} does not work in this view.`);
+    expect(store.getState().ui.notice?.text).toBe(`The key ${chord} does not work in this view.`);
     expect(store.getState().ui.ignored).toBe(chord === '!' ? 'text' : undefined);
   });
 
