@@ -164,7 +164,7 @@ export const GOALS: Readonly<Record<Verb, (action: SentAction) => Goal>> = {
     timeoutMs: recoveryTimeoutMs(options, plan),
     conclude: () =>
       plan.drains?.every(({ kind }) => kind === 'haproxy')
-        ? succeeded('HAProxy confirms it')
+        ? succeeded('HAProxy reports the new state')
         : { outcome: 'unverified', message: 'the drain command has run, but its balancer cannot be asked' },
   }),
   // The runner puts the server back once this goal is reached.

@@ -19,7 +19,7 @@ import { changedUnits, changesOfKind, interruptedUnits } from '../../model/plann
 import { serviceByName, serviceByUnit } from '../../model/topology/graph.ts';
 import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
 import type { Service } from '../../model/topology.ts';
-import { isUp } from '../../model/unit-state.ts';
+import { isDownForGood, isUp } from '../../model/unit-state.ts';
 import { type PoolMembership, poolMemberships, withLocalProxies } from './balancers.ts';
 import type { ChangeSet } from './changes.ts';
 import type { ForecastScope } from './forecast.ts';
@@ -37,11 +37,14 @@ const isDeliberate = ({ changes }: DrainInput): boolean => changesOfKind(changes
 
 const alreadyOut = (name: string): string => `${name} is out of service already`;
 
+const isUndrain = ({ changes }: DrainInput): boolean => changesOfKind(changes, 'undrain').length > 0;
+
+/** Whether an earlier action has left the server drained, and this one takes that drain over. */
 const wasLeftDrained = (input: DrainInput, name: string): boolean => {
-  const { cluster, node, changes } = input;
+  const { cluster, node } = input;
   const server = cluster.facts.leftDrained.get(node)?.find((one) => one.name === name);
-  if (server === undefined || isDeliberate(input)) return false;
-  if (changesOfKind(changes, 'undrain').length > 0) return true;
+  if (server === undefined) return false;
+  if (isDeliberate(input) || isUndrain(input)) return true;
   return !server.isDeliberate && cluster.atMs - server.sinceMs < ADOPTED_WITHIN_MS;
 };
 
@@ -69,7 +72,7 @@ const haproxyDecision = (input: DrainInput, membership: PoolMembership, isInterr
   if (client === undefined || server.live === undefined)
     return `${balancer.service.name} on ${node} cannot drain a server: ${client ? `it has not loaded ${server.name}` : problem}`;
   const drain = { kind: 'haproxy', name, node, client, backend: backend.name, server: server.name } as const;
-  if (!needsDrain) return { ...drain, isLeftOver: true };
+  if (!needsDrain || (isLeftOver && server.live.admin === 'drained')) return { ...drain, isLeftOver: true };
   if (server.live.admin !== 'ready') return alreadyOut(name);
   const hasPeer = peers.some((peer) => isInService(peer.live) && !isDrainedElsewhere(input, nameOf(peer)));
   return hasPeer ? drain : `${server.name} is the last server of ${membership.pool}`;
@@ -102,7 +105,7 @@ const commandDecision = (
   const isLeftOver = wasLeftDrained(input, name);
   // The command would report an older drain as somebody else's, and the audit log would then forget it.
   const isOlderDrain = !isLeftOver && isRecordedAsDrained(input.cluster, front);
-  if (isOlderDrain) return isDeliberate(input) ? alreadyOut(name) : undefined;
+  if (isOlderDrain) return undefined;
   if (!isInterrupted && !isLeftOver && !isDeliberate(input)) return undefined;
   if (!isSshUp(input.cluster, node))
     return `there is no ssh connection to ${node}, on which the drain command runs`;
@@ -136,7 +139,28 @@ const decisionsFor = (
 const instancesWith = (cluster: Cluster, { node }: ChangeSet, changes: ChangeSet['changes']) =>
   instancesWithUnits(cluster, node, changedUnits(changes));
 
-/** Returns the plan's `drains`, and as `undrained` the reasons why other servers keep getting requests. */
+/** Returns the decisions for the instances. An undrain leaves out a server that only stopped instances belong to. */
+const decisionsForAll = (
+  input: DrainInput,
+  instances: readonly InstanceState[],
+  interrupted: readonly InstanceState[],
+): readonly Decision[] => {
+  const decisionsOf = (instance: InstanceState) =>
+    decisionsFor(input, instance, interrupted.includes(instance) && isUp(instance.unit));
+  const stopped = instances.filter(({ unit }) => isUndrain(input) && unit && isDownForGood(unit));
+  const decisions = instances.filter((instance) => !stopped.includes(instance)).flatMap(decisionsOf);
+  const isPutBack = ({ name }: Drain): boolean =>
+    decisions.some((decision) => typeof decision === 'object' && decision.name === name);
+  const withheld = stopped.flatMap((instance) =>
+    decisionsOf(instance)
+      .filter((decision) => typeof decision === 'object')
+      .filter((drain) => !isPutBack(drain))
+      .map(({ name }) => `${name} stays drained, because ${instance.service} does not run`),
+  );
+  return [...decisions, ...withheld];
+};
+
+/** Returns the plan's `drains`, and as `undrained` the reasons why other servers remain as they are. */
 export const drainsOf = (input: DrainInput): Pick<Plan, 'drains' | 'undrained'> => {
   const { cluster, topology, changes } = input;
   // Other programs may end their open requests at a reload, as PHP-FPM does, or may not survive it.
@@ -144,15 +168,9 @@ export const drainsOf = (input: DrainInput): Pick<Plan, 'drains' | 'undrained'> 
     ({ unit }) => !serviceByUnit(topology, unit)?.keepsOldConfiguration,
   );
   const interrupted = instancesWith(cluster, input, [...changesOfKind(changes, 'restart'), ...roughReloads]);
-  const decisions = instancesWith(
-    cluster,
-    input,
-    changesOfKind(changes, 'restart', 'reload', 'start', 'drain', 'undrain'),
-  )
-    .flatMap((instance) =>
-      decisionsFor(input, instance, interrupted.includes(instance) && isUp(instance.unit)),
-    )
-    .filter((decision) => decision !== undefined);
+  const relevantChanges = changesOfKind(changes, 'restart', 'reload', 'start', 'drain', 'undrain');
+  const instances = instancesWith(cluster, input, relevantChanges);
+  const decisions = decisionsForAll(input, instances, interrupted).filter((one) => one !== undefined);
   const drains = decisions.filter((decision) => typeof decision !== 'string');
   const undrained = [...new Set(decisions.filter((decision) => typeof decision === 'string'))];
   return {
@@ -174,6 +192,8 @@ export const balancerRefusals = (
   { drains, undrained }: ReturnType<typeof drainsOf>,
 ): readonly string[] => {
   if (verb === 'drain' && undrained !== undefined) return undrained;
+  if (verb === 'drain' && drains?.every(({ isLeftOver }) => isLeftOver))
+    return drains.map(({ name }) => alreadyOut(name));
   if (!verbs[verb].actsOnBalancer || drains !== undefined) return [];
   return verb === 'drain'
     ? [`no load balancer is known to share requests between ${targetPhrase(target)} and another server`]

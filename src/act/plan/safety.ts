@@ -225,7 +225,7 @@ const enableSafety = (input: SafetyInput, { unit }: UnitChange): Safety => {
 const drainSafety = (input: SafetyInput, change: UnitChange): Safety => {
   const member = memberOf(input, change.unit);
   if (member === undefined || drainsOf({ ...input, changes: [change] }).drains === undefined)
-    return safe('it has no effect on a service that is in no pool');
+    return safe('it has no effect on a service that has no server to drain');
   const { cluster, repairedBefore } = input;
   const peers = remainingMembers(input, member).filter(({ node }) => node !== input.node);
   return peerSafety({ ...member, cluster, repairedBefore, peers });

@@ -1,6 +1,6 @@
 /** Finds the command, parses the arguments with meow, and converts the values to their types. */
 import { nearestName } from '../../config/topology/names.ts';
-import { commandFor, isVerb } from '../../model/actions/verbs.ts';
+import { commandFor, isVerb, verbs } from '../../model/actions/verbs.ts';
 import { type Command, refusal } from '../command.ts';
 import { checkArguments, seeHelp, tokenise, withNegativeValuesAttached } from './check-arguments.ts';
 import { type Flag, type Flags, globalFlags, InvalidValue, nodeArguments, type ValueType } from './flags.ts';
@@ -70,8 +70,8 @@ const refuseMistyped = (argument: string): void => {
       `there is no command ${argument}`,
       `To run a command on nodes, press ! in the console. If it is a node: plasmatop watch ${argument}`,
     );
-  if (argument === 'drain')
-    throw refusal('there is no command drain', 'Select the node in the console, and type :drain');
+  if (isVerb(argument) && verbs[argument].actsOnBalancer)
+    throw refusal(`there is no command ${argument}`, `Select the node in the console, and type :${argument}`);
   if (isVerb(argument)) throw refusal(`there is no command ${argument}`, `Use ${commandFor(argument)}`);
   const near = /^[a-z-]*$/iu.test(argument) && nearestName(argument, COMMANDS);
   if (near)

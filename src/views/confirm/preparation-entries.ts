@@ -52,11 +52,15 @@ const drainEntries = (plans: readonly Plan[], detail: Detail): readonly Entry[] 
   const nodes = plans.length > 1 ? 'each node' : plans[0]?.target.node;
   const promise = `${isHaproxy ? 'HAProxy' : 'The balancer'} drains ${nodes} first${isHarmless ? ', so no request should fail' : ''}.`;
   const wait = detail === 'full' && isHaproxy ? ` Open requests get up to ${spanText(DRAIN_WAIT_MS)}.` : '';
+  const obstacleText =
+    plans[0]?.verb === 'undrain'
+      ? 'Not every server is put back: '
+      : 'Some requests will probably fail, because ';
   const restoration = `${sentenceList(leftOver.map(({ name }) => name))} is put back once it is healthy.`;
   return [
     ...labelledEntries(
       'balancer',
-      reasons.map((reason) => `Some requests will probably fail, because ${reason}.`),
+      reasons.map((reason) => `${obstacleText}${reason}.`),
       'flag',
     ),
     ...optionalEntry('balancer', fresh.length > 0 ? `${promise}${wait}` : undefined, 'ok'),
@@ -74,11 +78,15 @@ const deliberateDrainEntries = ({ drains = [] }: Plan, detail: Detail): readonly
     drains.map(({ name }) => `${name} gets no new requests.`),
     'plain',
   ),
+  ...drains
+    .filter(({ isLeftOver }) => detail === 'full' && !isLeftOver)
+    .flatMap((drain) => optionalEntry('', drainCommandLines(drain)[0])),
   ...optionalEntry(
     'effect',
-    drains.length > 0 ? 'Nothing is stopped, and all other traffic continues.' : undefined,
+    drains.length > 0
+      ? 'Nothing is stopped, and requests that take any other route still arrive.'
+      : undefined,
   ),
-  ...(detail === 'full' ? drains : []).flatMap((drain) => optionalEntry('', drainCommandLines(drain)[0])),
 ];
 
 export const preparationEntries = (plans: readonly Plan[], detail: Detail): readonly Entry[] => [

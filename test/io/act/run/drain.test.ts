@@ -38,39 +38,44 @@ const setUp = async (observations: readonly Observation[] = []) => {
       clock: { ...systemClock, now: () => world.nowMs },
     },
   );
-  return { balancer, auditRecords, run: (verb: Verb) => runner.execute(planOn(cluster, verb)) };
+  const recordedOutcome = () => {
+    const record = auditRecords().at(-1);
+    expect(record).toHaveProperty('outcome');
+    return record;
+  };
+  return { balancer, recordedOutcome, run: (verb: Verb) => runner.execute(planOn(cluster, verb)) };
 };
 
 it('a drain runs its command, leaves the server out, and records that in the audit log', async () => {
-  const { balancer, auditRecords, run } = await setUp();
+  const { balancer, recordedOutcome, run } = await setUp();
   expect(await run('drain')).toMatchObject({
     outcome: 'unverified',
     message: `the drain command has run, but its balancer cannot be asked; drained: ${SERVER}`,
   });
   expect(readdirSync(balancer)).toEqual(['node01']);
-  expect(auditRecords().at(-1)).toMatchObject({ leftDrained: [SERVER] });
+  expect(recordedOutcome()).toMatchObject({ leftDrained: [SERVER] });
 });
 
 it('a drain is refused, and claims nothing, if somebody takes the server out after the confirmation', async () => {
-  const { balancer, auditRecords, run } = await setUp();
+  const { balancer, recordedOutcome, run } = await setUp();
   writeFileSync(join(balancer, 'node01'), '');
   expect(await run('drain')).toMatchObject({
     outcome: 'refused',
     message: expect.stringContaining(`${SERVER} is out of service already`),
   });
   expect(readdirSync(balancer)).toEqual(['node01']);
-  expect(auditRecords().at(-1)).not.toHaveProperty('leftDrained');
+  expect(recordedOutcome()).not.toHaveProperty('leftDrained');
 });
 
 it('an undrain puts back the server that a drain has left out', async () => {
   const target = { kind: 'instance', service: 'app', node: 'node01' } as const;
   const response = [{ name: SERVER, target, sinceMs: START_MS, isDeliberate: true as const }];
-  const { balancer, auditRecords, run } = await setUp([{ kind: 'leftDrained', node: 'node01', response }]);
+  const { balancer, recordedOutcome, run } = await setUp([{ kind: 'leftDrained', node: 'node01', response }]);
   writeFileSync(join(balancer, 'node01'), '');
   expect(await run('undrain')).toMatchObject({
     outcome: 'succeeded',
     message: expect.stringContaining(`${SERVER} is back in service`),
   });
   expect(readdirSync(balancer)).toEqual([]);
-  expect(auditRecords().at(-1)).not.toHaveProperty('leftDrained');
+  expect(recordedOutcome()).not.toHaveProperty('leftDrained');
 });

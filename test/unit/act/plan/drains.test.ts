@@ -154,6 +154,35 @@ describe('a drain that the operator asks for', () => {
     expect(plan.refusals).toEqual([expect.stringMatching(refusal)]);
   });
 
+  it("is refused if the server's drain is somebody else's", () => {
+    expect(planOn(site(servers(DRAINED, READY)), 'drain', 'nginx@node01').refusals).toEqual([
+      `${SERVER} is out of service already`,
+    ]);
+  });
+
+  it('can be repeated once a reload of HAProxy has ended it', () => {
+    const plan = planOn(site(servers(READY, READY), leftDrained(START_MS, true)), 'drain', 'nginx@node01');
+    expect(plan.refusals).toEqual([]);
+    expect(plan.drains?.map(({ isLeftOver }) => isLeftOver)).toEqual([undefined]);
+  });
+
+  it('is not undone while nothing runs behind the server', () => {
+    const stopped = { 'nginx@node01': STOPPED, 'php-fpm@node01': STOPPED };
+    const cluster = siteWith(stopped, [servers(DRAINED, READY), leftDrained(START_MS, true)]);
+    expect(planOn(cluster, 'undrain', 'nginx@node01').refusals).toEqual([
+      `${SERVER} stays drained, because nginx does not run`,
+    ]);
+  });
+
+  it('is undone although another service behind the same server is stopped', () => {
+    const cluster = siteWith({ 'php-fpm@node01': STOPPED }, [
+      servers(DRAINED, READY),
+      leftDrained(START_MS, true),
+    ]);
+    const { drains, undrained } = planOn(cluster, 'undrain', 'node01');
+    expect([drains?.length, undrained]).toEqual([1, undefined]);
+  });
+
   it('covers a server that is down, which would get requests as soon as it starts', () => {
     const cluster = siteWith({ 'nginx@node02': STOPPED }, [servers(READY, { admin: 'ready', isUp: false })]);
     expect(planOn(cluster, 'drain', 'node02')).toMatchObject({
@@ -209,6 +238,45 @@ describe('with the commands of the topology', () => {
       refusals: [],
       commands: [],
       drains: [{ name: 'app on node01 in its balancer' }, { name: 'shop on node01 in its balancer' }],
+    });
+  });
+
+  const twoServices = { ...services, shop: services.app };
+  const serverOf = (service: string): string => `${service} on node01 in its balancer`;
+  const drainedOnNode01 = (...names: readonly string[]): Observation => ({
+    kind: 'leftDrained',
+    node: 'node01',
+    response: names.map((service) => ({
+      name: serverOf(service),
+      target: { kind: 'instance', service, node: 'node01' },
+      sinceMs: START_MS,
+      isDeliberate: true,
+    })),
+  });
+
+  it('the drain of a node takes over the earlier drain of one of its services', () => {
+    const cluster = smallCluster({ services: twoServices, observations: [drainedOnNode01('app')] });
+    const { refusals, drains } = planOn(cluster, 'drain', 'node01');
+    expect(refusals).toEqual([]);
+    expect(drains?.map(({ name, isLeftOver }) => [name, isLeftOver])).toEqual([
+      [serverOf('app'), true],
+      [serverOf('shop'), undefined],
+    ]);
+    expect(planOn(cluster, 'drain', 'app@node01').refusals).toEqual([
+      `${serverOf('app')} is out of service already`,
+    ]);
+  });
+
+  it('the undrain of a node leaves a stopped service drained', () => {
+    const cluster = smallCluster({
+      services: twoServices,
+      units: { 'shop@node01': STOPPED },
+      observations: [drainedOnNode01('app', 'shop')],
+    });
+    expect(planOn(cluster, 'undrain', 'node01')).toMatchObject({
+      refusals: [],
+      drains: [{ name: serverOf('app') }],
+      undrained: [`${serverOf('shop')} stays drained, because shop does not run`],
     });
   });
 

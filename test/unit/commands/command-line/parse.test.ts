@@ -125,6 +125,8 @@ describe('the command line parser', () => {
   it.each([
     ['rerun join@node01 --yes', 'plasmatop restart'],
     ['--timeout 5m bring-up node01', 'plasmatop start'],
+    ['drain node01', 'type :drain'],
+    ['undrain node01', 'type :undrain'],
     ['reset-failed node01', 'plasmatop systemctl reset-failed'],
     ['kill --help', 'plasmatop systemctl kill'],
   ])(
