@@ -31,5 +31,6 @@ export const mayBeReplacementGap = (
   const failingMs = last.atMs - (firstFailure ?? last).atMs;
   // If the check passes again, what failed before was the gap.
   if (unit.container.isBeingReplaced) return passesAgain || failingMs < EXCUSED_MS.max;
-  return awaitsSuccessorSearch(check, snapshot) && failingMs < EXCUSED_MS.untilAsked;
+  // Only a failure that lasts is too urgent to wait for a busy Docker.
+  return awaitsSuccessorSearch(check, snapshot) && (passesAgain || failingMs < EXCUSED_MS.untilAsked);
 };

@@ -260,6 +260,20 @@ describe('a redeployment', () => {
     expect([isExcused(2500), isExcused(3500)]).toEqual([true, false]);
   });
 
+  it('waits longer than 10 s for a busy Docker only if the check passes again', () => {
+    const unit = containerFacts(containerWith({}), 0, START_MS);
+    const failure = { kind: 'timeout', detail: 'no answer' } as const;
+    const firstFailure = { ok: false, atMs: START_MS, failure, phases: { totalMs: 3000 } } as const;
+    const atMs = START_MS + 15_000;
+    const lastOk = { ok: true, atMs, phases: { totalMs: 1 }, response: { kind: 'tcp' } } as const;
+    const checks = [
+      { last: lastOk, firstFailure, lastOk, failuresInRow: 0 },
+      { last: { ...firstFailure, atMs }, firstFailure, lastOk, failuresInRow: 4 },
+    ];
+    const snapshot = { atMs: START_MS, successorSearchMs: 0 };
+    expect(checks.map((check) => mayBeReplacementGap(check, unit, snapshot))).toEqual([true, false]);
+  });
+
   it('does not excuse an answer whose content reports a failure', () => {
     const unit = containerFacts(containerWith({}), 0, START_MS);
     const last = { ok: true, atMs: START_MS, phases: { totalMs: 1 }, response: { kind: 'tcp' } } as const;
