@@ -42,8 +42,12 @@ const WORKER = {
   restart: 'on-failure:1',
 };
 
-const deploy = (release: number): Promise<string> =>
-  sh(NODE, `cd /srv/shop; RELEASE=${release} docker compose --progress quiet up -d --wait`);
+/** Deploys these services of the project, or all. */
+const deploy = (release: number, names: readonly string[] = []): Promise<string> =>
+  sh(
+    NODE,
+    `cd /srv/shop; RELEASE=${release} docker compose --progress quiet up -d --wait ${names.join(' ')}`,
+  );
 
 const startProject = async (services: object): Promise<void> => {
   await writeHostFile('/srv/shop/compose.yaml', JSON.stringify({ services }));
@@ -114,7 +118,7 @@ it('does not start a stopped Docker through its socket', async () => {
   expect(await unitProperty(NODE, 'docker', 'ActiveState')).toBe('inactive');
 });
 
-it('stays healthy while 30 containers are replaced', async () => {
+it('stays healthy while 30 containers are replaced, six at a time', async () => {
   const healthcheck = { test: 'busybox wget -qO /dev/null 127.0.0.1:8000/passwd', interval: '10s' };
   const services = Array.from({ length: 30 }, (_, index) => [
     `s${index}`,
@@ -130,6 +134,8 @@ it('stays healthy while 30 containers are replaced', async () => {
   await session.until(healthy);
   const headlines = new Set<string>();
   session.terminal.onWriteParsed(() => headlines.add(session.screen()[1] ?? ''));
-  await deploy(2);
+  // Compose stops all containers before it starts any. With 30 at once, a busy host has a real outage of over 20 s.
+  const names = services.map(([name]) => String(name));
+  for (let first = 0; first < names.length; first += 6) await deploy(2, names.slice(first, first + 6));
   expect([...headlines].filter((text) => text !== '' && !healthy.test(text))).toEqual([]);
 });
