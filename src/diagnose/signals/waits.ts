@@ -8,6 +8,7 @@ import { hostPort } from '../../model/checks/kinds.ts';
 import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
 import type { Group } from '../../model/collections.ts';
 import { groupsOf } from '../../model/collections.ts';
+import { DOCKER_UNITS } from '../../model/containers.ts';
 import type { Suspicion } from '../../model/focus.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { instanceAt, membersOf, nodeAtAddress, oncePerCluster } from '../../model/lookup.ts';
@@ -47,13 +48,17 @@ const listenerAt = (cluster: ClusterHealth, node: NodeName, port: number): Insta
 export const runsContainers = ({ facts }: ClusterHealth, { node, unit }: InstanceState): boolean =>
   facts.programs.get(node)?.some((one) => one.container && one.unit === unit?.unit) === true;
 
+/** Docker is a proxy for its published ports, also where its containers are watched as services of their own. */
+const forwardsToContainers = (cluster: ClusterHealth, instance: InstanceState): boolean =>
+  DOCKER_UNITS.includes(instance.unit?.unit ?? '') || runsContainers(cluster, instance);
+
 /** All waits by their instance. Replication and the proxy before a container's port are no calls to another service. */
 export const observedHops = oncePerCluster((cluster) => {
   const hops = withInstances(cluster, cluster.facts.waits, ({ waits }) => waits).flatMap(
     ({ instance: from, ...wait }): Hop | [] => {
       const node = nodeAtAddress(cluster, wait.host, from.node);
       const to = node === undefined ? undefined : listenerAt(cluster, node, wait.port);
-      return to?.service === from.service || runsContainers(cluster, from) ? [] : { from, to, wait };
+      return to?.service === from.service || forwardsToContainers(cluster, from) ? [] : { from, to, wait };
     },
   );
   return Map.groupBy(hops, ({ from }) => from);

@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { addMeasurement, newNodeAnalysis } from '../../../src/analyse/analyse.ts';
 import type { ErrorPattern } from '../../../src/model/log.ts';
 import type { PeerWait } from '../../../src/model/traffic.ts';
+import { smallWorld } from '../act/plan/small-cluster.ts';
 import { healthySite, pagesFail, pollSite, sentenceOf } from './site-course.ts';
 import {
   type CheckResponder,
@@ -155,6 +156,26 @@ describe('a first unusual wait', () => {
 
   it('names the end of a chain of waits', () => {
     expect(sentenceOf(withWaits(true, ...chain))).toBe('app is waiting for pooler on node01.');
+  });
+
+  it.each([
+    ['app', /app is waiting for 172\.18\.0\.19:8000/u],
+    ['docker', HEALTHY],
+  ])("for a container's address counts unless it is Docker's own proxy that waits: %s", (name, sentence) => {
+    const world = smallWorld({ services: { app: {}, docker: {} } });
+    const times = { waitMs: 1500, sinceMs: world.nowMs, lastMs: world.nowMs };
+    const wait = {
+      unit: `${name}.service`,
+      host: '172.18.0.19',
+      port: 8000,
+      count: 1,
+      isConnecting: true,
+      ...times,
+    };
+    const response = { waits: [wait], listeners: [], hasBaseline: true };
+    expect(sentenceOf(withObservations(world, [{ kind: 'waits', node: 'node01', response }]))).toMatch(
+      sentence,
+    );
   });
 
   it('is no sign while the usual waits are not known', () => {
