@@ -69,8 +69,11 @@ const printAlarms = (falseAlarms: readonly string[]): void => {
 
 const burn = (count: number, seconds: number): readonly ChildProcess[] =>
   Array.from({ length: count }, () =>
-    // `timeout` ends the loops even if this process is killed.
-    spawn('timeout', [String(seconds), 'sh', '-c', 'while :; do :; done'], { stdio: 'ignore' }),
+    // `timeout` ends the loops even if this process is killed. With autogroups, each needs a session of its own to count.
+    spawn('timeout', [String(seconds), 'sh', '-c', 'while :; do :; done'], {
+      stdio: 'ignore',
+      detached: true,
+    }),
   );
 
 const measureBusy = async (): Promise<{ readonly rows: readonly Row[]; readonly isHealthy: boolean }> => {

@@ -43,8 +43,10 @@ const withStoppedDatabase = async <T>({ root }: Lab, use: () => Promise<T>): Pro
 };
 
 const withBusyLoops = <T>(use: () => Promise<T>): Promise<T> => {
+  // With autogroups, Linux shares the CPU between sessions, so loops in one session would weigh only as much as one.
   const loops = Array.from({ length: BUSY_LOOPS }, () =>
-    execa('sh', ['-c', 'while :; do :; done'], { reject: false }),
+    // Ctrl-C does not reach another session, so `timeout` ends the loop at the latest.
+    execa('timeout', ['20m', 'sh', '-c', 'while :; do :; done'], { reject: false, detached: true }),
   );
   return withCleanup(() => loops.map((loop) => loop.kill()), use);
 };
