@@ -1,7 +1,7 @@
 /** Tests the wording of each kind of risk, and how risks rank against each other. */
 
 import { expect, it } from 'vitest';
-import { highestOfRisks, isHigherRisk, riskTexts } from '../../../../src/act/plan/risk.ts';
+import { highestOfRisks, isHigherRisk, riskSentence, riskTexts } from '../../../../src/act/plan/risk.ts';
 import type { Risk } from '../../../../src/model/action.ts';
 
 it.each<[Risk, RegExp]>([
@@ -41,4 +41,33 @@ it('highestOfRisks returns the most severe risk, regardless of the order of the 
     { kind: 'quorum' },
     { kind: 'quorum' },
   ]);
+});
+
+it.each<[Risk | undefined, groups: readonly (readonly [votes: number, breaks: boolean])[], RegExp]>([
+  [undefined, [], /^$/u],
+  [{ kind: 'quorum' }, [[2, true]], /break/u],
+  [{ kind: 'quorum' }, [[1, true]], /may not return/u],
+  [{ kind: 'quorum' }, [[1, false]], /break/u],
+  [
+    { kind: 'quorum' },
+    [
+      [1, true],
+      [3, false],
+    ],
+    /may not return/u,
+  ],
+  [
+    { kind: 'quorum' },
+    [
+      [1, true],
+      [2, true],
+    ],
+    /break/u,
+  ],
+  [{ kind: 'split' }, [[1, true]], /changes/u],
+])('only a quorum that holds is said to break (risk: %j, votes and breaks: %j)', (risk, groups, sentence) => {
+  const quorum = groups.map(([now, breaks]) => {
+    return { service: 'etcd', expected: 3, needed: 2, now, during: now - 1, after: now, breaks };
+  });
+  expect(riskSentence({ risk, quorum })).toMatch(sentence);
 });

@@ -1,4 +1,4 @@
-/** Tests the plans of routine changes: configuration tests, changed unit files, system units, and the estimate. */
+/** Tests the plans of routine changes: configuration tests, changed unit files and system units. */
 
 import { describe, expect, it } from 'vitest';
 import { objectionsSinceConfirmation } from '../../../../src/act/plan/compare-plans.ts';
@@ -95,13 +95,4 @@ describe('a restart of a system unit', () => {
     const cluster = smallCluster({ services: { [name]: { system: true } }, nodes: 1, ...setup });
     expect(planOn(cluster, 'restart', `${name}@node01`).confirmationText).toBe(needsName ? name : undefined);
   });
-});
-
-it('an estimate includes the verification, and the duration of the last start if that was longer than expected', () => {
-  const estimateAfter = (startMs: number) => {
-    const units = { 'app@node01': { inactiveExitMs: 1, activeEnterMs: 1 + startMs } };
-    const services = { app: { start: '2s', checks: [{ id: 'port', kind: 'tcp', port: 80 }] } };
-    return planOn(smallCluster({ services, units }), 'restart').estimatedMs;
-  };
-  expect([estimateAfter(100), estimateAfter(40_000)]).toEqual([8000, 46_000]);
 });

@@ -15,7 +15,7 @@ import type { Cluster } from '../../../../src/model/cluster.ts';
 import type { UnitSettings } from '../../../../src/model/observation.ts';
 import { passingProbe, refuseConnections } from '../../diagnose/world.ts';
 import type { GroupKind } from '../exhaustive/model.ts';
-import { clusterWithMembers, maintenanceOf } from './situations.ts';
+import { clusterWithMembers, maintenanceOf, reportingRoles, WITH_ROLES } from './situations.ts';
 import { FAILED, planOn, type Setup, STOPPED, settingsOf, smallCluster } from './small-cluster.ts';
 
 const safetyLabels = ({ changes }: Plan): readonly string[] =>
@@ -352,3 +352,46 @@ it.each([
     expect(planOn(cluster, 'reset-failed').confirmationText).toBe(typedName);
   },
 );
+
+describe('enabling a disabled unit', () => {
+  const DISABLED = { unitFile: 'disabled' };
+
+  it.each([
+    ['app', DISABLED, 'safe: it runs now'],
+    ['app', { ...DISABLED, ...STOPPED }, 'unproved: it is not known to be meant to run on this node'],
+    ['postgresql', DISABLED, 'unproved: a database may be disabled'],
+  ])('of %s in the state %j is %s', (service, unit, expected) => {
+    const target = `${service}@node01`;
+    const cluster = smallCluster({ services: { [service]: {} }, units: { [target]: unit } });
+    expect(safetyLabels(planOn(cluster, 'enable', target))).toEqual([expect.stringContaining(expected)]);
+  });
+});
+
+describe('the stop of a running server that refuses connections', () => {
+  const labelsOf = (service: string, fields: object, responses: Setup['responses']) =>
+    safetyLabels(
+      planOn(smallCluster({ services: { [service]: fields }, responses }), 'stop', `${service}@node01`),
+    );
+
+  it('is safe for a replica whose primary works, but not if no primary is known', () => {
+    expect(labelsOf('app', WITH_ROLES, reportingRoles('down', 'leader'))).toEqual([
+      'safe: it serves no requests now',
+    ]);
+    expect(labelsOf('app', WITH_ROLES, reportingRoles('down', 'follower'))).toEqual([
+      expect.stringContaining('unproved'),
+    ]);
+  });
+
+  it('is not safe for a database, which may have data only in its memory', () => {
+    const labelsFor = (service: string) =>
+      labelsOf(
+        service,
+        { checks: [{ id: 'port', kind: 'tcp', port: 80 }] },
+        refuseConnections(`${service}@node01`),
+      );
+    expect([labelsFor('app'), labelsFor('postgresql')]).toEqual([
+      ['safe: it serves no requests now'],
+      [expect.stringContaining('unproved')],
+    ]);
+  });
+});
