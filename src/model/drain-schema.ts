@@ -9,8 +9,10 @@ const commonKeys = {
   name: z.string(),
   /** The node on which the commands run. */
   node: z.string(),
-  /** An earlier action has left the server drained, so this one only puts it back. */
+  /** An earlier action has left the server drained. This one puts it back, or keeps it out if it is a drain itself. */
   isLeftOver: z.literal(true).optional(),
+  /** The audit log has the server as drained, which cannot be checked. The command may report it as out already. */
+  isRepeated: z.literal(true).optional(),
 };
 
 export const drainSchema = z.discriminatedUnion('kind', [

@@ -18,21 +18,22 @@ export const leftDrainedIn = (
   { topology, inventory }: ClusterDescription,
   isUnderWay: (entry: AuditEntry) => boolean,
 ): ReadonlyMap<NodeName, readonly LeftDrained[]> => {
-  const lastEntries = new Map(
-    entries.flatMap((entry) =>
-      entry.drains && isAboutMachineOf(entry, inventory)
-        ? entry.drains.map((name) => [name, entry] as const)
-        : [],
-    ),
-  );
-  const servers = [...lastEntries]
-    .filter(([name, entry]) => (entry.end ? entry.end.leftDrained?.includes(name) : !isUnderWay(entry)))
-    .map(([name, entry]) => ({
-      name,
-      target: recordedTarget(entry, topology),
-      sinceMs: entry.atMs,
-      ...(entry.verb === 'drain' && { isDeliberate: true as const }),
-    }));
+  const drainedBy = new Map<string, AuditEntry>();
+  for (const entry of entries.filter((one) => one.drains && isAboutMachineOf(one, inventory))) {
+    const { drains = [], verb, end } = entry;
+    // A drain that was refused or cancelled has not taken over the earlier drains of its servers.
+    const isAbandonedDrain = verb === 'drain' && end !== undefined && !isGoodOutcome(end.outcome);
+    for (const name of drains) {
+      if (end ? !end.leftDrained?.includes(name) : isUnderWay(entry)) drainedBy.delete(name);
+      else if (!isAbandonedDrain || !drainedBy.has(name)) drainedBy.set(name, entry);
+    }
+  }
+  const servers = [...drainedBy].map(([name, entry]) => ({
+    name,
+    target: recordedTarget(entry, topology),
+    sinceMs: entry.atMs,
+    ...(entry.verb === 'drain' && { isDeliberate: true as const }),
+  }));
   return Map.groupBy(servers, ({ target }) => target.node);
 };
 

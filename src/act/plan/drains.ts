@@ -113,8 +113,10 @@ const commandDecision = (
   const fillIn = (word: string): string =>
     word.replaceAll('{node}', front.node).replaceAll('{address}', address);
   const drain = { kind: 'commands', name, node, run: run.map(fillIn), undo: undo.map(fillIn) } as const;
-  if (isLeftOver) return { ...drain, isLeftOver };
-  return hasPeerInService(input, front) ? drain : `${front.node} has the last ${front.service} in service`;
+  if (isLeftOver && !isDeliberate(input)) return { ...drain, isLeftOver };
+  if (!hasPeerInService(input, front)) return `${front.node} has the last ${front.service} in service`;
+  // This balancer cannot be asked whether the recorded drain still holds.
+  return isLeftOver ? { ...drain, isRepeated: true } : drain;
 };
 
 const decisionsFor = (
@@ -139,7 +141,10 @@ const decisionsFor = (
 const instancesWith = (cluster: Cluster, { node }: ChangeSet, changes: ChangeSet['changes']) =>
   instancesWithUnits(cluster, node, changedUnits(changes));
 
-/** Returns the decisions for the instances. An undrain leaves out a server that only stopped instances belong to. */
+/**
+ * Returns the decisions for the instances. An undrain leaves a server out if one of its instances, or a proxy in front
+ * of one, is stopped: requests pass through all of them.
+ */
 const decisionsForAll = (
   input: DrainInput,
   instances: readonly InstanceState[],
@@ -147,17 +152,18 @@ const decisionsForAll = (
 ): readonly Decision[] => {
   const decisionsOf = (instance: InstanceState) =>
     decisionsFor(input, instance, interrupted.includes(instance) && isUp(instance.unit));
-  const stopped = instances.filter(({ unit }) => isUndrain(input) && unit && isDownForGood(unit));
-  const decisions = instances.filter((instance) => !stopped.includes(instance)).flatMap(decisionsOf);
-  const isPutBack = ({ name }: Drain): boolean =>
-    decisions.some((decision) => typeof decision === 'object' && decision.name === name);
-  const withheld = stopped.flatMap((instance) =>
-    decisionsOf(instance)
-      .filter((decision) => typeof decision === 'object')
-      .filter((drain) => !isPutBack(drain))
-      .map(({ name }) => `${name} stays drained, because ${instance.service} does not run`),
-  );
-  return [...decisions, ...withheld];
+  const decisions = instances.flatMap(decisionsOf);
+  if (!isUndrain(input)) return decisions;
+  const stopped = instances
+    .flatMap((instance) => withLocalProxies(input.cluster, instance))
+    .filter(({ unit }) => unit && isDownForGood(unit));
+  const isDecisionFor = (name: string) => (decision: Decision) =>
+    typeof decision === 'object' && decision.name === name;
+  return decisions.map((decision) => {
+    if (typeof decision !== 'object') return decision;
+    const obstacle = stopped.find((instance) => decisionsOf(instance).some(isDecisionFor(decision.name)));
+    return obstacle ? `${decision.name} stays drained, because ${obstacle.service} does not run` : decision;
+  });
 };
 
 /** Returns the plan's `drains`, and as `undrained` the reasons why other servers remain as they are. */
@@ -188,12 +194,15 @@ export const acceptsInterruption = ({ verb, risk }: Plan): boolean =>
  * relies on it to work on the node.
  */
 export const balancerRefusals = (
+  { facts }: Cluster,
   { verb, target }: Pick<Plan, 'verb' | 'target'>,
   { drains, undrained }: ReturnType<typeof drainsOf>,
 ): readonly string[] => {
   if (verb === 'drain' && undrained !== undefined) return undrained;
-  if (verb === 'drain' && drains?.every(({ isLeftOver }) => isLeftOver))
-    return drains.map(({ name }) => alreadyOut(name));
+  const recorded = facts.leftDrained.get(target.node) ?? [];
+  const isKeptOut = ({ name, isLeftOver }: Drain) =>
+    isLeftOver && recorded.some((server) => server.name === name && server.isDeliberate);
+  if (verb === 'drain' && drains?.every(isKeptOut)) return drains.map(({ name }) => alreadyOut(name));
   if (!verbs[verb].actsOnBalancer || drains !== undefined) return [];
   return verb === 'drain'
     ? [`no load balancer is known to share requests between ${targetPhrase(target)} and another server`]

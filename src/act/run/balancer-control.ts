@@ -128,6 +128,7 @@ export const drainServer = async (context: ControlContext, drain: Drain): Promis
   context.onProgress(`draining ${drain.name}`);
   if (drain.kind === 'haproxy') return drainInHaproxy(context, shell, drain);
   const { exitCode, problem, hasRun } = await runCommand(shell, drain.run);
+  if (exitCode === ALREADY_OUT_EXIT_CODE && drain.isRepeated) return { isDrained: true };
   if (exitCode === ALREADY_OUT_EXIT_CODE)
     return { isDrained: false, note: `somebody else has disabled ${drain.name}` };
   // A command that has failed may have done a part of its work.

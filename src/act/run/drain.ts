@@ -44,6 +44,8 @@ const worksAfterFailure = async (
   return result === true;
 };
 
+const wasDrainedBefore = ({ isLeftOver, isRepeated }: Drain): boolean => Boolean(isLeftOver || isRepeated);
+
 export type Drainer = ReturnType<typeof createDrainer>;
 
 export const createDrainer = (
@@ -53,11 +55,11 @@ export const createDrainer = (
 ) => {
   const { drains = [] } = plan;
   const context = { connections: options.connections, clock: options.clock, signal, onProgress };
-  const drained = new Set(drains.filter(({ isLeftOver }) => isLeftOver));
+  const drained = new Set(drains.filter(wasDrainedBefore));
   const notes: string[] = [];
 
   const record = (drain: Drain, result: ControlResult): ControlResult => {
-    if (result.isDrained) drained.add(drain);
+    if (result.isDrained || drain.isRepeated) drained.add(drain);
     else drained.delete(drain);
     if (result.note !== undefined) notes.push(result.note);
     return result;
@@ -65,17 +67,17 @@ export const createDrainer = (
 
   /** Puts back the servers that this action has drained. Older drains stay until their services are verified. */
   const undo = async (): Promise<void> => {
-    for (const drain of [...drained].filter(({ isLeftOver }) => !isLeftOver))
+    for (const drain of [...drained].filter((one) => !wasDrainedBefore(one)))
       record(drain, await restoreServer(context, drain, false));
   };
 
   /** Drains the servers. Resolves with the reason why the command must not be sent; usually with undefined. */
   const drainAll = async (): Promise<string | undefined> => {
     for (const drain of drains.filter(({ isLeftOver }) => !isLeftOver)) {
-      const { problem, isLastServer, isDrained } = record(drain, await drainServer(context, drain));
+      const { problem, isLastServer } = record(drain, await drainServer(context, drain));
       if (signal.aborted) return undefined;
       // Whoever has taken the server out may put it back at any time.
-      if (problem === undefined && !isDrained && plan.verb === 'drain')
+      if (problem === undefined && !drained.has(drain) && plan.verb === 'drain')
         return `${drain.name} is out of service already`;
       if (problem === undefined) continue;
       if (!isLastServer || !acceptsInterruption(plan))

@@ -14,6 +14,19 @@ import { afterPolls, evaluateWorld, START_MS, withSnapshot } from '../../../unit
 
 const SERVER = 'app on node01 in its balancer';
 
+const RECORDED_DRAIN: Observation = {
+  kind: 'leftDrained',
+  node: 'node01',
+  response: [
+    {
+      name: SERVER,
+      target: { kind: 'instance', service: 'app', node: 'node01' },
+      sinceMs: START_MS,
+      isDeliberate: true,
+    },
+  ],
+};
+
 const setUp = async (observations: readonly Observation[] = []) => {
   const balancer = mkdtempSync(join(tmpdir(), 'pt-balancer-'));
   onTestFinished(() => rmSync(balancer, { recursive: true }));
@@ -67,10 +80,22 @@ it('a drain is refused, and claims nothing, if somebody takes the server out aft
   expect(recordedOutcome()).not.toHaveProperty('leftDrained');
 });
 
+it.each([
+  ['is still out', ['node01']],
+  ['was put back by hand', []],
+])('a repeated drain leaves out a server that %s', async (_, files) => {
+  const { balancer, recordedOutcome, run } = await setUp([RECORDED_DRAIN]);
+  for (const file of files) writeFileSync(join(balancer, file), '');
+  expect(await run('drain')).toMatchObject({
+    outcome: 'unverified',
+    message: `the drain command has run, but its balancer cannot be asked; drained: ${SERVER}`,
+  });
+  expect(readdirSync(balancer)).toEqual(['node01']);
+  expect(recordedOutcome()).toMatchObject({ leftDrained: [SERVER] });
+});
+
 it('an undrain puts back the server that a drain has left out', async () => {
-  const target = { kind: 'instance', service: 'app', node: 'node01' } as const;
-  const response = [{ name: SERVER, target, sinceMs: START_MS, isDeliberate: true as const }];
-  const { balancer, recordedOutcome, run } = await setUp([{ kind: 'leftDrained', node: 'node01', response }]);
+  const { balancer, recordedOutcome, run } = await setUp([RECORDED_DRAIN]);
   writeFileSync(join(balancer, 'node01'), '');
   expect(await run('undrain')).toMatchObject({
     outcome: 'succeeded',

@@ -83,6 +83,15 @@ describe('a drained server', () => {
     expect([isDeliberate(drain), isDeliberate(unfinished)]).toEqual([true, undefined]);
   });
 
+  it.each([
+    ['unverified', { target: { kind: 'node' }, isDeliberate: true }],
+    ['refused', { target: { kind: 'instance' } }],
+  ])('is taken over by the drain of its node only if that is carried out (%s)', (outcome, expected) => {
+    const { end, ...drain } = entry('drain', 'node01', outcome);
+    const later = { ...drain, drains: ['web/a'], end: end && { ...end, leftDrained: ['web/a'] } };
+    expect(leftDrainedIn([unfinished, later], cluster, () => false).get('node01')).toMatchObject([expected]);
+  });
+
   it('is not left over while its action runs, or after a later action has put it back', () => {
     expect([leftOver([unfinished], true), leftOver([unfinished, restored])]).toEqual([undefined, undefined]);
   });

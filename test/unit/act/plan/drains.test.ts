@@ -150,7 +150,7 @@ describe('a drain that the operator asks for', () => {
     ['it is drained already', servers(DRAINED, READY), /out of service already/u],
     ['the socket may not be used', servers(undefined, undefined, { problem: 'no rights' }), /no rights/u],
   ])('is refused if %s', (_, pools, refusal) => {
-    const plan = planOn(site(pools, leftDrained()), 'drain', 'nginx@node01');
+    const plan = planOn(site(pools, leftDrained(START_MS, true)), 'drain', 'nginx@node01');
     expect(plan.refusals).toEqual([expect.stringMatching(refusal)]);
   });
 
@@ -158,6 +158,11 @@ describe('a drain that the operator asks for', () => {
     expect(planOn(site(servers(DRAINED, READY)), 'drain', 'nginx@node01').refusals).toEqual([
       `${SERVER} is out of service already`,
     ]);
+  });
+
+  it('takes over the drain that a failed restart has left', () => {
+    const plan = planOn(site(servers(DRAINED, READY), leftDrained()), 'drain', 'nginx@node01');
+    expect(plan).toMatchObject({ refusals: [], drains: [{ name: SERVER, isLeftOver: true }] });
   });
 
   it('can be repeated once a reload of HAProxy has ended it', () => {
@@ -174,13 +179,29 @@ describe('a drain that the operator asks for', () => {
     ]);
   });
 
-  it('is undone although another service behind the same server is stopped', () => {
+  it.each([
+    ['php-fpm', 'node01'],
+    ['nginx', 'node01'],
+    ['nginx', 'php-fpm@node01'],
+  ])('is not undone while %s is stopped, if the target is %s', (service, target) => {
+    const cluster = siteWith({ [`${service}@node01`]: STOPPED }, [
+      servers(DRAINED, READY),
+      leftDrained(START_MS, true),
+    ]);
+    expect(planOn(cluster, 'undrain', target).refusals).toEqual([
+      `${SERVER} stays drained, because ${service} does not run`,
+    ]);
+  });
+
+  it('can be undone for the proxy alone while a service behind it is stopped', () => {
     const cluster = siteWith({ 'php-fpm@node01': STOPPED }, [
       servers(DRAINED, READY),
       leftDrained(START_MS, true),
     ]);
-    const { drains, undrained } = planOn(cluster, 'undrain', 'node01');
-    expect([drains?.length, undrained]).toEqual([1, undefined]);
+    expect(planOn(cluster, 'undrain', 'nginx@node01')).toMatchObject({
+      refusals: [],
+      drains: [{ name: SERVER }],
+    });
   });
 
   it('covers a server that is down, which would get requests as soon as it starts', () => {
@@ -254,16 +275,13 @@ describe('with the commands of the topology', () => {
     })),
   });
 
-  it('the drain of a node takes over the earlier drain of one of its services', () => {
+  it('the drain of a node repeats the earlier drain of one of its services', () => {
     const cluster = smallCluster({ services: twoServices, observations: [drainedOnNode01('app')] });
     const { refusals, drains } = planOn(cluster, 'drain', 'node01');
     expect(refusals).toEqual([]);
-    expect(drains?.map(({ name, isLeftOver }) => [name, isLeftOver])).toEqual([
+    expect(drains?.map(({ name, isRepeated }) => [name, isRepeated])).toEqual([
       [serverOf('app'), true],
       [serverOf('shop'), undefined],
-    ]);
-    expect(planOn(cluster, 'drain', 'app@node01').refusals).toEqual([
-      `${serverOf('app')} is out of service already`,
     ]);
   });
 
