@@ -65,9 +65,12 @@ it.each<[Risk | undefined, groups: readonly (readonly [votes: number, breaks: bo
     /break/u,
   ],
   [{ kind: 'split' }, [[1, true]], /changes/u],
-])('only a quorum that holds is said to break (risk: %j, votes and breaks: %j)', (risk, groups, sentence) => {
-  const quorum = groups.map(([now, breaks]) => {
-    return { service: 'etcd', expected: 3, needed: 2, now, during: now - 1, after: now, breaks };
-  });
-  expect(riskSentence({ risk, quorum })).toMatch(sentence);
-});
+])(
+  'the sentence about a quorum depends on its votes (risk: %j, votes and breaks: %j)',
+  (risk, groups, sentence) => {
+    const quorum = groups.map(([now, breaks]) => {
+      return { service: 'etcd', expected: 3, needed: 2, now, during: now - 1, after: now, breaks };
+    });
+    expect(riskSentence({ risk, quorum })).toMatch(sentence);
+  },
+);
