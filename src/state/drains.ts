@@ -25,10 +25,15 @@ export const drainRequest = (state: AppState): ActionRequest | string => {
     : { verb: 'drain', target };
 };
 
-/** Returns the request for the drained server that is closest to the selected row, or why there is none. */
+/**
+ * Returns the request for the drained servers of the selected node, or else for the one that is closest to the selected
+ * row, or why there is none.
+ */
 export const undrainRequest = (state: AppState): ActionRequest | string => {
   const selected = selectedTarget(state);
   const targets = leftDrained(state.cluster).map(({ target }) => target);
+  if (selected?.kind === 'node' && targets.some(({ node }) => node === selected.node))
+    return { verb: 'undrain', target: selected };
   const target =
     targets.find((one) => selected !== undefined && targetName(one) === targetName(selected)) ??
     targets.find(({ node }) => node === selected?.node) ??

@@ -13,9 +13,9 @@ import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import { haproxyDrainName } from '../../model/drain.ts';
 import type { Drain } from '../../model/drain-schema.ts';
 import { instanceSubject } from '../../model/finding.ts';
-import { isSshUp, membersOf, nodeByName } from '../../model/lookup.ts';
+import { instancesOn, isSshUp, membersOf, nodeByName } from '../../model/lookup.ts';
 import { maintenanceFor } from '../../model/maintenance-windows.ts';
-import { changedUnits, changesOfKind, interruptedUnits } from '../../model/planned-change.ts';
+import { changedUnits, changesOfKind, interruptedUnits, startedUnits } from '../../model/planned-change.ts';
 import { serviceByName, serviceByUnit } from '../../model/topology/graph.ts';
 import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
 import type { Service } from '../../model/topology.ts';
@@ -114,60 +114,64 @@ const commandDecision = (
     word.replaceAll('{node}', front.node).replaceAll('{address}', address);
   const drain = { kind: 'commands', name, node, run: run.map(fillIn), undo: undo.map(fillIn) } as const;
   if (isLeftOver && !isDeliberate(input)) return { ...drain, isLeftOver };
-  if (!hasPeerInService(input, front)) return `${front.node} has the last ${front.service} in service`;
+  if (!hasPeerInService(input, front))
+    return isLeftOver
+      ? `${name} is recorded as drained, and no other ${front.service} is in service`
+      : `${front.node} has the last ${front.service} in service`;
   // This balancer cannot be asked whether the recorded drain still holds.
   return isLeftOver ? { ...drain, isRepeated: true } : drain;
 };
+
+/** A decision, with the instance to which the balancer connects. */
+type ServerDecision = { readonly front: InstanceState; readonly decision: Decision };
 
 const decisionsFor = (
   input: DrainInput,
   instance: InstanceState,
   isInterrupted: boolean,
-): readonly Decision[] => {
+): readonly ServerDecision[] => {
   const { cluster } = input;
   const commandsOf = ({ service }: InstanceState) => serviceByName(cluster.topology, service)?.drain;
   return [
     ...withLocalProxies(cluster, instance).map((front) => {
       const commands = commandsOf(front);
-      return commands && commandDecision(input, front, commands, isInterrupted);
+      return { front, decision: commands && commandDecision(input, front, commands, isInterrupted) };
     }),
     // A balancer selects a member with a role by that role, and its connections outlast any wait.
     ...(instance.memberRole === undefined ? poolMemberships(cluster, instance) : [])
       .filter(({ front }) => commandsOf(front) === undefined)
-      .map((membership) => haproxyDecision(input, membership, isInterrupted)),
+      .map((member) => ({ front: member.front, decision: haproxyDecision(input, member, isInterrupted) })),
   ];
 };
 
 const instancesWith = (cluster: Cluster, { node }: ChangeSet, changes: ChangeSet['changes']) =>
   instancesWithUnits(cluster, node, changedUnits(changes));
 
-/**
- * Returns the decisions for the instances. An undrain leaves a server out if one of its instances, or a proxy in front
- * of one, is stopped: requests pass through all of them.
- */
-const decisionsForAll = (
-  input: DrainInput,
-  instances: readonly InstanceState[],
-  interrupted: readonly InstanceState[],
-): readonly Decision[] => {
-  const decisionsOf = (instance: InstanceState) =>
-    decisionsFor(input, instance, interrupted.includes(instance) && isUp(instance.unit));
-  const decisions = instances.flatMap(decisionsOf);
-  if (!isUndrain(input)) return decisions;
-  const stopped = instances
-    .flatMap((instance) => withLocalProxies(input.cluster, instance))
-    .filter(({ unit }) => unit && isDownForGood(unit));
-  const isDecisionFor = (name: string) => (decision: Decision) =>
-    typeof decision === 'object' && decision.name === name;
-  return decisions.map((decision) => {
-    if (typeof decision !== 'object') return decision;
-    const obstacle = stopped.find((instance) => decisionsOf(instance).some(isDecisionFor(decision.name)));
-    return obstacle ? `${decision.name} stays drained, because ${obstacle.service} does not run` : decision;
-  });
+/** Returns the instances that get the requests of a server, and that are still stopped after the action. */
+const stoppedOnPath = ({ cluster, node, changes }: DrainInput, front: InstanceState) => {
+  const started = instancesWithUnits(cluster, node, startedUnits(changes));
+  return instancesOn(cluster, node)
+    .filter((instance) => instance.unit && isDownForGood(instance.unit) && !started.includes(instance))
+    .filter((instance) => withLocalProxies(cluster, instance).includes(front));
 };
 
-/** Returns the plan's `drains`, and as `undrained` the reasons why other servers remain as they are. */
-export const drainsOf = (input: DrainInput): Pick<Plan, 'drains' | 'undrained'> => {
+/**
+ * Keeps an earlier drain while a service on the server's path is stopped. Only an undrain may overrule that, with a
+ * hazard, and only if both the server's own service and the target run, because their health is its evidence.
+ */
+const unlessStopped = (input: DrainInput, instances: readonly InstanceState[], server: ServerDecision) => {
+  const { front, decision } = server;
+  if (typeof decision !== 'object' || !decision.isLeftOver || isDeliberate(input)) return server;
+  const stopped = stoppedOnPath(input, front);
+  if (!isUndrain(input)) return stopped.length === 0 ? server : { front, decision: undefined };
+  const isOnlyTarget = (instance: InstanceState) => instances.every((one) => one === instance);
+  const obstacle = stopped.find((instance) => instance === front) ?? stopped.find(isOnlyTarget);
+  return obstacle
+    ? { front, decision: `${decision.name} stays drained, because ${obstacle.service} does not run` }
+    : server;
+};
+
+const serverDecisions = (input: DrainInput): readonly ServerDecision[] => {
   const { cluster, topology, changes } = input;
   // Other programs may end their open requests at a reload, as PHP-FPM does, or may not survive it.
   const roughReloads = changesOfKind(changes, 'reload').filter(
@@ -176,13 +180,30 @@ export const drainsOf = (input: DrainInput): Pick<Plan, 'drains' | 'undrained'> 
   const interrupted = instancesWith(cluster, input, [...changesOfKind(changes, 'restart'), ...roughReloads]);
   const relevantChanges = changesOfKind(changes, 'restart', 'reload', 'start', 'drain', 'undrain');
   const instances = instancesWith(cluster, input, relevantChanges);
-  const decisions = decisionsForAll(input, instances, interrupted).filter((one) => one !== undefined);
+  return instances
+    .flatMap((instance) =>
+      decisionsFor(input, instance, interrupted.includes(instance) && isUp(instance.unit)),
+    )
+    .map((server) => unlessStopped(input, instances, server));
+};
+
+/** Returns the plan's `drains`, and as `undrained` the reasons why other servers remain as they are. */
+export const drainsOf = (input: DrainInput): Pick<Plan, 'drains' | 'undrained'> => {
+  const decisions = serverDecisions(input).flatMap(({ decision }) => decision ?? []);
   const drains = decisions.filter((decision) => typeof decision !== 'string');
   const undrained = [...new Set(decisions.filter((decision) => typeof decision === 'string'))];
   return {
     ...(drains.length > 0 && { drains: [...new Map(drains.map((drain) => [drain.name, drain])).values()] }),
     ...(undrained.length > 0 && { undrained }),
   };
+};
+
+/** Warns of an undrain that puts a proxy back while a service behind it is stopped. */
+export const undrainHazards = (changeSet: ChangeSet): readonly string[] => {
+  const input = { ...changeSet, running: [] };
+  return (isUndrain(input) ? serverDecisions(input) : [])
+    .flatMap(({ front, decision }) => (typeof decision === 'object' ? stoppedOnPath(input, front) : []))
+    .map(({ service, node }) => `${service} does not run on ${node}, so requests that need it will fail`);
 };
 
 /** Whether the name that confirms the plan is asked for an outage, and not for some other risk. */

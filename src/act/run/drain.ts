@@ -109,7 +109,9 @@ export const createDrainer = (
   /** Adds to the action's result what has happened to its servers. */
   const describe = (end: ActionEnd): ActionEnd => {
     const names = [...drained].map(({ name }) => name);
-    const label = plan.verb === 'drain' ? 'drained' : 'still drained';
+    // A drain that has failed has not confirmed what an earlier one did.
+    const drainLabel = isGoodOutcome(end.outcome) ? 'drained' : 'recorded as drained, but not confirmed';
+    const label = plan.verb === 'drain' ? drainLabel : 'still drained';
     const remarks = names.length === 0 ? notes : [...notes, `${label}: ${sentenceList(names)}`];
     return {
       ...end,

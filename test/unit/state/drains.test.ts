@@ -8,14 +8,17 @@ import { NOW_MS, sampleStore } from '../../helpers/sample-cluster.ts';
 
 const DRAINED = ['fiberlb@node01', 'flashdns@node02', 'iam@node02'] as const;
 
-const stateAt = (filter: string, drained: readonly (typeof DRAINED)[number][]) => {
+const stateAfter = (chords: readonly string[], drained: readonly (typeof DRAINED)[number][]) => {
   const store = sampleStore('healthy');
-  for (const chord of ['/', ...filter, 'enter', 'l', 'l']) press(store, [chord]);
+  for (const chord of chords) press(store, [chord]);
   const state = store.getState();
   const servers = drained.map((name) => ({ name, target: instanceTarget(name), sinceMs: NOW_MS }));
   const leftDrained = Map.groupBy(servers, ({ target }) => target.node);
   return { ...state, cluster: { ...state.cluster, facts: { ...state.cluster.facts, leftDrained } } };
 };
+
+const stateAt = (filter: string, drained: readonly (typeof DRAINED)[number][]) =>
+  stateAfter(['/', ...filter, 'enter', 'l', 'l'], drained);
 
 it.each([
   ['the selected instance', 'iam node02', 'iam@node02'],
@@ -25,6 +28,13 @@ it.each([
   expect(undrainRequest(stateAt(filter, DRAINED))).toEqual({
     verb: 'undrain',
     target: instanceTarget(expected),
+  });
+});
+
+it('an undrain on the row of a node is for all its servers', () => {
+  expect(undrainRequest(stateAfter(['2', 'g', 'j'], DRAINED))).toEqual({
+    verb: 'undrain',
+    target: { kind: 'node', node: 'node02' },
   });
 });
 

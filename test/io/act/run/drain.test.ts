@@ -1,6 +1,6 @@
 /** Runs a drain and an undrain through the topology's commands. The balancer is a folder with a file per drained node. */
 
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
@@ -91,6 +91,17 @@ it.each([
     message: `the drain command has run, but its balancer cannot be asked; drained: ${SERVER}`,
   });
   expect(readdirSync(balancer)).toEqual(['node01']);
+  expect(recordedOutcome()).toMatchObject({ leftDrained: [SERVER] });
+});
+
+it('a repeated drain whose command fails does not claim that the server is out', async () => {
+  const { balancer, recordedOutcome, run } = await setUp([RECORDED_DRAIN]);
+  // The command cannot create its file through a dangling link.
+  symlinkSync(join(balancer, 'missing', 'node01'), join(balancer, 'node01'));
+  expect(await run('drain')).toMatchObject({
+    outcome: 'refused',
+    message: expect.stringContaining(`recorded as drained, but not confirmed: ${SERVER}`),
+  });
   expect(recordedOutcome()).toMatchObject({ leftDrained: [SERVER] });
 });
 

@@ -128,6 +128,17 @@ describe('a server that an action has left drained', () => {
     expect(plan).toMatchObject({ refusals: [], drains: [{ name: SERVER, isLeftOver: true }] });
   });
 
+  it.each([
+    ['reload', 'nginx@node01', undefined],
+    ['restart', 'nginx@node01', undefined],
+    ['start', 'php-fpm@node01', [SERVER]],
+    ['restart', 'php-fpm@node01', [SERVER]],
+  ] as const)('while PHP is stopped, a %s of %s puts back %j', (verb, target, names) => {
+    const cluster = siteWith({ 'php-fpm@node01': STOPPED }, [...STILL_DRAINED, leftDrained()]);
+    const { drains, undrained } = planOn(cluster, verb, target);
+    expect([drains?.map(({ name }) => name), undrained]).toEqual([names, undefined]);
+  });
+
   it('is put back only on request after a day', () => {
     const cluster = site(...STILL_DRAINED, leftDrained(START_MS - 86_400_000));
     expect(planOn(cluster, 'restart', 'nginx@node01').drains).toBeUndefined();
@@ -180,7 +191,7 @@ describe('a drain that the operator asks for', () => {
   });
 
   it.each([
-    ['php-fpm', 'node01'],
+    ['php-fpm', 'php-fpm@node01'],
     ['nginx', 'node01'],
     ['nginx', 'php-fpm@node01'],
   ])('is not undone while %s is stopped, if the target is %s', (service, target) => {
@@ -193,15 +204,18 @@ describe('a drain that the operator asks for', () => {
     ]);
   });
 
-  it('can be undone for the proxy alone while a service behind it is stopped', () => {
-    const cluster = siteWith({ 'php-fpm@node01': STOPPED }, [
-      servers(DRAINED, READY),
-      leftDrained(START_MS, true),
-    ]);
-    expect(planOn(cluster, 'undrain', 'nginx@node01')).toMatchObject({
+  it.each([
+    ['node01', 'node01'],
+    ['nginx@node01', 'nginx'],
+  ])('is undone for %s only with the name while a service behind the proxy is stopped', (target, name) => {
+    const observations = [servers(DRAINED, READY), leftDrained(START_MS, true)];
+    expect(planOn(siteWith({ 'php-fpm@node01': STOPPED }, observations), 'undrain', target)).toMatchObject({
       refusals: [],
       drains: [{ name: SERVER }],
+      hazards: ['php-fpm does not run on node01, so requests that need it will fail'],
+      confirmationText: name,
     });
+    expect(planOn(site(...observations), 'undrain', target).confirmationText).toBeUndefined();
   });
 
   it('covers a server that is down, which would get requests as soon as it starts', () => {
@@ -282,6 +296,18 @@ describe('with the commands of the topology', () => {
     expect(drains?.map(({ name, isRepeated }) => [name, isRepeated])).toEqual([
       [serverOf('app'), true],
       [serverOf('shop'), undefined],
+    ]);
+  });
+
+  it('the refusal of a repeated drain does not call the server the last one in service', () => {
+    const cluster = smallCluster({
+      services,
+      units: { 'app@node02': STOPPED },
+      responses: refuseConnections('app@node02'),
+      observations: [drainedOnNode01('app')],
+    });
+    expect(planOn(cluster, 'drain').refusals).toEqual([
+      `${serverOf('app')} is recorded as drained, and no other app is in service`,
     ]);
   });
 
