@@ -80,6 +80,21 @@ const isRareSlurmReset = (lines: readonly LogLine[]): boolean =>
     ({ source, text }) => source.includes('slurmdbd') && /_conn_readable: .* reset by peer/u.test(text),
   );
 
+/** All lines of one record in RabbitMQ's log begin with the same time, level and process. */
+const rabbitRecordOf = ({ text }: LogLine): string | undefined =>
+  /^.{1,40} \[error\] <[\d.]+>/u.exec(text)?.[0];
+
+/**
+ * RabbitMQ 3.10 reports a race in its channel supervisor for up to one in twenty clients that close a channel and then
+ * their connection, as the user's `amqp-publish` does, so a baseline can miss it. No check opens a channel.
+ */
+const channelRaceRecords = ({ lines }: Period): ReadonlySet<string | undefined> =>
+  new Set(
+    lines
+      .filter(({ text }) => /supervisor: \{.*,rabbit_channel_sup_sup\}$/u.test(text))
+      .flatMap((line) => rabbitRecordOf(line) ?? []),
+  );
+
 export const scoreHealthy = (watched: Watched): HealthyScore => {
   const { logged, baseline, statusRuns } = watched;
   const errorsIn = ({ lines }: Period) => Map.groupBy(lines.filter(isErrorLine), shapeOf);
@@ -88,9 +103,11 @@ export const scoreHealthy = (watched: Watched): HealthyScore => {
     lines,
     inBaseline: baselineErrors.get(shape)?.length ?? 0,
   }));
+  const channelRaces = channelRaceRecords(logged);
   const isUsual = ({ lines, inBaseline }: Group): boolean =>
     lines.every(isVisitorsMistake) ||
     isRareSlurmReset(lines) ||
+    lines.every((line) => channelRaces.has(rabbitRecordOf(line))) ||
     (inBaseline > 0 && lines.length / logged.forMs <= (RATE_FACTOR * inBaseline) / baseline.forMs);
   return {
     lapses: lapsesOf(watched).length,

@@ -91,6 +91,16 @@ test('the benchmark tolerates two connection resets in the log of slurmdbd, but 
   expect(failsRun(trialWith([{ ...reset, source: '/var/log/slurm/slurmctld.log' }]))).toBe(true);
 });
 
+test("the benchmark tolerates RabbitMQ's report about a closing channel, but no report about another supervisor", () => {
+  const report = (supervisor: string, pid: number) =>
+    [`supervisor: {<0.${pid}.0>,${supervisor}}`, 'errorContext: shutdown_error'].map((text) =>
+      logLine(`2027-01-04 12:40:57.316042+00:00 [error] <0.${pid}.0>     ${text}`),
+    );
+  const race = report('rabbit_channel_sup_sup', 1321);
+  expect(failsRun(trialWith(race))).toBe(false);
+  expect(failsRun(trialWith([...race, ...report('rabbit_connection_sup', 1322)]))).toBe(true);
+});
+
 test('the benchmark of a healthy cluster fails if "plasmatop status", the header or an alert reports a problem', () => {
   const cleanTrial = trialWith([logLine('checkpoint complete')]);
   expect(failsRun(cleanTrial)).toBe(false);
