@@ -117,6 +117,14 @@ it('a drained node stays out of service through a restart, and its peer cannot b
   await expect.poll(() => serverStatus('node02')).toBe('DRAIN');
   await waitForStatusHeadline(operator, /node02 is drained from its load balancer/u);
 
+  await sh('node02', 'systemctl stop php8.2-fpm');
+  await session.until(/PHP is down on node02/u);
+  await session.press(...paletteKeys('undrain'));
+  await session.until(/php8\.2-fpm does not run on node02, so requests.*Type "node02"/su);
+  await session.press('esc');
+  await sh('node02', 'systemctl start php8.2-fpm');
+  await session.until(/^ \S node02 is drained from its load balancer/mu);
+
   await session.press(...paletteKeys('undrain'));
   await confirmDialog(session);
   await session.until(HEALTHY);
