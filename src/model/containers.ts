@@ -41,3 +41,7 @@ export const managerName = (unit: UnitName): string => (isContainer(unit) ? 'Doc
 export const NO_DAEMON = 'no-daemon';
 
 export const lacksDocker = ({ sub }: Pick<UnitFacts, 'sub'>): boolean => sub === NO_DAEMON;
+
+/** Whether all instances of a service are containers with a health check of their own, which Docker runs. */
+export const isCheckedByDocker = (instances: readonly { readonly unit?: UnitFacts }[]): boolean =>
+  instances.length > 0 && instances.every(({ unit }) => unit?.container?.hasHealthCheck);

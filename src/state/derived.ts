@@ -3,7 +3,6 @@
 import { plannedSteps } from '../act/plan/steps.ts';
 import { clusterBlindSpots } from '../diagnose/blind-spots.ts';
 import { headlineClues } from '../diagnose/clues/clues.ts';
-import { watchedServices } from '../diagnose/detectors/progress.ts';
 import { capabilityLabel } from '../diagnose/impact/capabilities.ts';
 import { requestPath } from '../diagnose/impact/request-path.ts';
 import { failingRequests, failingRequestsText } from '../diagnose/signals/requests.ts';
@@ -77,9 +76,7 @@ export const blindSpotListOf = oncePer(
     const undiscovered = cluster.findings.flatMap(({ kind, summary }) =>
       kind === 'discovery-incomplete' ? { text: summary } : [],
     );
-    const coverageText = cluster.topology.isProbingPorts
-      ? undefined
-      : checkCoverageText(watchedServices(cluster));
+    const coverageText = cluster.topology.isProbingPorts ? undefined : checkCoverageText(cluster);
     const missingChecks =
       coverageText === undefined ? [] : [{ text: coverageText, remedy: ADD_CHECKS_REMEDY }];
     return [...clusterBlindSpots(cluster), ...undiscovered, ...missingChecks];

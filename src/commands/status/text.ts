@@ -20,8 +20,9 @@ import { reasonText } from '../../diagnose/reasons/text.ts';
 import { sentenceWithCauseNote } from '../../diagnose/summary/headline.ts';
 import { actionCommand } from '../../model/actions/action-name.ts';
 import type { Cluster, Verdict } from '../../model/cluster.ts';
+import { isCheckedByDocker } from '../../model/containers.ts';
 import type { Finding } from '../../model/finding.ts';
-import { checkRouteOf, instancesAmong, isStandby } from '../../model/lookup.ts';
+import { checkRouteOf, instancesAmong, instancesOf, isStandby } from '../../model/lookup.ts';
 import { maintenanceLines } from '../../model/maintenance-windows.ts';
 import { alignColumns } from '../../model/text/columns.ts';
 import { formatAge, formatDateTime } from '../../model/text/durations.ts';
@@ -199,6 +200,7 @@ const serviceTable = (cluster: Cluster): readonly string[] => {
     const caveat =
       service.verdict === 'ok' &&
       isPortOnly(serviceByName(topology, service.name)) &&
+      !isCheckedByDocker(instancesOf(cluster, service.name)) &&
       'only its port is checked';
     const reason = [reasonText(service.reason), caveat].filter(Boolean).join('; ');
     rows.push([service.name, service.verdict, reason || '-', ...cells]);

@@ -6,10 +6,11 @@
 import { lagText } from '../../facts/console-lag.ts';
 import type { CauseLabel, CauseParts, Cluster, ClusterHealth, Headline } from '../../model/cluster.ts';
 import { pick } from '../../model/collections.ts';
-import { managerName } from '../../model/containers.ts';
+import { isCheckedByDocker, managerName } from '../../model/containers.ts';
 import type { Finding, Recurrence } from '../../model/finding.ts';
 import { alarmBehindAnomaly, causesOf, suspectsOf } from '../../model/finding.ts';
 import type { Incident } from '../../model/incident.ts';
+import { instancesOf } from '../../model/lookup.ts';
 import { formatAge, formatLatency } from '../../model/text/durations.ts';
 import { nodesPhrase } from '../../model/text/name-lists.ts';
 import { plural, sentenceList } from '../../model/text/phrases.ts';
@@ -31,10 +32,14 @@ type HeadlineTexts = Omit<Headline, 'verdict' | 'verdictWithoutMaintenance'>;
  * Counts the services that are known only by an open port or by systemd; undefined if all of them answer a health
  * check.
  */
-export const checkCoverageText = (services: readonly Service[]): string | undefined => {
+export const checkCoverageText = (cluster: ClusterHealth): string | undefined => {
+  const services = watchedServices(cluster);
   const checksOf = ({ checks, groupChecks = [] }: Service) => [...checks, ...groupChecks];
-  const byCheck = services.filter((one) => checksOf(one).some(({ kind }) => kind !== 'tcp')).length;
-  const unchecked = services.filter((one) => checksOf(one).length === 0);
+  const hasHealthCheck = (service: Service): boolean =>
+    checksOf(service).some(({ kind }) => kind !== 'tcp') ||
+    isCheckedByDocker(instancesOf(cluster, service.name));
+  const byCheck = services.filter(hasHealthCheck).length;
+  const unchecked = services.filter((one) => checksOf(one).length === 0 && !hasHealthCheck(one));
   const managers = [...new Set(unchecked.map(({ unit }) => managerName(unit)))].toSorted().toReversed();
   const byPort = services.length - byCheck - unchecked.length;
   const portOnly = services.flatMap(({ title, checks, blindSpots, limitations }) =>
@@ -55,7 +60,7 @@ export const checkCoverageText = (services: readonly Service[]): string | undefi
 const healthyTexts = (cluster: ClusterHealth): HeadlineTexts => {
   const services = watchedServices(cluster);
   const nodeCount = plural(cluster.nodes.size, 'node');
-  const caveats = [blindSpotSentence(cluster, 'faults'), checkCoverageText(services)].filter(Boolean);
+  const caveats = [blindSpotSentence(cluster, 'faults'), checkCoverageText(cluster)].filter(Boolean);
   return {
     sentence:
       services.length === 1

@@ -6,6 +6,8 @@ import type { Cascade } from '../../diagnose/what-if/forecast-types.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import type { InstanceState, QuorumFault, ServiceState } from '../../model/cluster.ts';
+import { isCheckedByDocker, managerName } from '../../model/containers.ts';
+import { instancesOf } from '../../model/lookup.ts';
 import { formatLatency } from '../../model/text/durations.ts';
 import { plural, sentenceList } from '../../model/text/phrases.ts';
 import { withClusterFlags } from '../../model/text/shell-quote.ts';
@@ -109,18 +111,23 @@ export const QuorumSection = ({ service }: { readonly service: ServiceState }) =
 
 const DISCOVERED_NOTE = 'found on the nodes, partly guessed; for a file to edit, run: plasmatop discover';
 
+const missingCheckText = ({ checks, unit }: Service): string | undefined =>
+  checks.every(({ kind }) => kind === 'tcp')
+    ? `no health check: only ${checks.length > 0 ? 'its open port' : `its state in ${managerName(unit)}`} is checked`
+    : undefined;
+
 /** The purpose of the service, and its fixed properties from the topology. */
 export const AboutSection = ({ service }: Props) => {
   const isDiscovered = useSelector(({ topology }) => topology.isDiscovered);
   const clusterFlags = useSelector(({ cluster }) => cluster.options.clusterFlags);
+  const hasDockerCheck = useSelector(({ cluster }) => isCheckedByDocker(instancesOf(cluster, service.name)));
   const { critical, type, ports, startMs, startAfter, backend } = service;
   return (
     <Section title={`About ${service.title}`}>
       <Note>{service.purpose}</Note>
       <Field label="source">{isDiscovered && withClusterFlags(DISCOVERED_NOTE, clusterFlags)}</Field>
       <Field label="health">
-        {service.checks.every(({ kind }) => kind === 'tcp') &&
-          `no health check: only ${service.checks.length > 0 ? 'its open port' : 'its state in systemd'} is checked`}
+        {hasDockerCheck ? "Docker runs the container's own health check" : missingCheckText(service)}
       </Field>
       {[...(service.blindSpots ?? []), ...(service.limitations ?? [])].map((text) => (
         <Field key={text} label="not known">

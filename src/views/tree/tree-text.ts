@@ -12,7 +12,7 @@ import type {
   ServiceState,
   Verdict,
 } from '../../model/cluster.ts';
-import { managerName } from '../../model/containers.ts';
+import { isCheckedByDocker, managerName } from '../../model/containers.ts';
 import { hasSubject, stepSubject } from '../../model/finding.ts';
 import { unitOn } from '../../model/lookup.ts';
 import { nodeRanges } from '../../model/text/name-lists.ts';
@@ -158,7 +158,7 @@ export const asideText = (row: ServiceRow, facts: ClusterFacts, columns: number)
     row.service.checks.length === 0 && !row.service.groupChecks && !isSystemOrJob(row.service);
   // systemd's state and an open port are weak evidence of health, so the row says if there is no other.
   const evidence = hasNoCheck ? managerName(row.service.unit) : isPortOnly(row.service) && 'port';
-  const note = evidence ? `${evidence} only` : reportedText(row, facts);
+  const note = evidence && !isCheckedByDocker(row.instances) ? `${evidence} only` : reportedText(row, facts);
   const visibleNote = row.state.verdict === 'ok' ? note : '';
   return width(visibleNote) <= columns ? visibleNote : '';
 };

@@ -103,7 +103,7 @@ it('blames a member that is down, and not the report about it', () => {
 });
 
 it('counts as a health check of its service', () => {
-  expect(checkCoverageText(topologyFromYaml(TOPOLOGY).services)).toBeUndefined();
+  expect(checkCoverageText(evaluateWorld(world))).toBeUndefined();
 });
 
 it('does not call the group healthy while its check cannot run', () => {

@@ -1,6 +1,7 @@
 /** Tests how the state that Docker 26 reports becomes a diagnosis. The lab's stories use the real Docker. */
 
 import { describe, expect, it } from 'vitest';
+import { statusText } from '../../../src/commands/status/text.ts';
 import { canTakeOver } from '../../../src/diagnose/health/serving.ts';
 import { dockerCommandOf } from '../../../src/discovery/docker-commands.ts';
 import { reportsFailure } from '../../../src/logs/error-line.ts';
@@ -334,4 +335,18 @@ it('sends each unit of a service to its own manager', () => {
     'systemctl backup-db.service',
     'docker web',
   ]);
+});
+
+it.each([
+  [{ health: 'healthy' }, /^web +ok +- /mu],
+  [{}, /No service has a health check.*^web +ok +only its port is checked/msu],
+])("a container's own health check counts as one, if it has one: %j", (health, expected) => {
+  const topology = topologyFromYaml(
+    'name: host\nservices: [{ name: web, unit: docker/web, checks: [{ id: port, kind: tcp, port: 80 }] }]',
+  );
+  const facts = containerFacts(containerWith(health), START_MS - NODE_CLOCK_MS, START_MS);
+  const world = withSnapshot(afterPolls(worldWithTopology(topology, { nodes: 1 }), 6), 'node01', [facts]);
+  const text = statusText(evaluateWorld(world));
+  expect(text).toMatch(expected);
+  expect(text.includes('open port')).toBe(!('health' in health));
 });
