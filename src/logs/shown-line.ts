@@ -42,9 +42,10 @@ const statedLevelOf = ({ priority, text }: LogLine): number => Math.min(priority
 const shownMessage = (line: LogLine): ShownLine => {
   const statedLevel = statedLevelOf(line);
   const text = readableText(line);
+  // The priority debug is never a default, so the program has chosen it.
+  const mayHideError = statedLevel > WARNING && statedLevel <= INFO;
   return {
-    severity:
-      statedLevel > WARNING && PLAIN_FAILURE.test(line.text) && reportsFailure(line) ? ERROR : statedLevel,
+    severity: mayHideError && PLAIN_FAILURE.test(line.text) && reportsFailure(line) ? ERROR : statedLevel,
     label: statedLevel <= WARNING ? `${priorityLabel(statedLevel)} ` : '',
     text: PART_OF_TRACE.test(text) ? text : withoutPrefix(text) || text,
   };

@@ -63,3 +63,8 @@ it('an error that quotes a successful request is shown as an error, but a path i
   expect(shownText(quoting)).toMatch(/^error payment failed/u);
   expect(squeezed(`${CLIENT} "GET /ERROR HTTP/1.1" 200 5 "-" "ERROR"`)).toMatch(/^200 \| GET/u);
 });
+
+it('the words of a failure make a line an error, unless it has the priority debug', () => {
+  const text = "Could not set limit for 'core' to soft=0, hard=-1: Operation not permitted";
+  expect([6, 7].map((priority) => shownLine(lineOf(text, priority)).severity)).toEqual([3, 7]);
+});
