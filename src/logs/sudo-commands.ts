@@ -67,7 +67,7 @@ export const UNIT_VERBS: Readonly<Record<string, string>> = {
   'reload-or-restart': 'restarted',
   'try-reload-or-restart': 'restarted',
   kill: 'killed',
-  'reset-failed': 'reset',
+  'reset-failed': 'cleared the failed state of',
   freeze: 'froze',
   thaw: 'thawed',
 };

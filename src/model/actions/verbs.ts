@@ -110,8 +110,8 @@ const specs = {
     change: 'reset-failed',
     systemctl: ['reset-failed'],
     title: 'Clear the failed state of',
-    progressive: 'resetting',
-    pastTense: 'reset',
+    progressive: 'clearing the failed state of',
+    pastTense: 'cleared the failed state of',
   },
   reload: {
     targets: ['instance'],

@@ -121,7 +121,9 @@ describe('an action', () => {
     await selectInstance(session, 'fiberlb', NODE);
     await session.press('r');
     // Both lines come in one answer, and the forged one would be shown first.
-    await session.until((text) => /ops reset fiberlb@node02/.test(text) && !text.includes('alice'));
+    await session.until(
+      (text) => /ops cleared the failed state of fiberlb@node02/.test(text) && !text.includes('alice'),
+    );
   });
 
   it('when sudo needs a password, a restart prompts for the password and keeps it out of the output and the audit log', {

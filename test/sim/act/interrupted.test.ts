@@ -146,7 +146,9 @@ it('a confirmation lists recent sudo commands of other users, but not the comman
   await onNode('node02', 'sudo -n systemctl reset-failed fiberlb', 'bob');
   await screen.press('r');
   await clock.until(() =>
-    expect(withoutLayout(screen.text())).toMatch(/! bob reset fiberlb@node02 .*with sudo/u),
+    expect(withoutLayout(screen.text())).toMatch(
+      /! bob cleared the failed state of fiberlb@node02 .*with sudo/u,
+    ),
   );
   expect(screen.text()).not.toContain('ops restarted');
 });
