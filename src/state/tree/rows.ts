@@ -436,13 +436,21 @@ const isCauseRow = (row: TreeRow, causes: readonly Finding[]): boolean =>
     return cause.subjects.some((subject) => row.id === `${subject.kind}:${subjectName(subject)}`);
   });
 
-/** `nextJumpTarget` among the rows of the home view, with the causes that the header names. */
+/**
+ * `nextJumpTarget` among the rows of the home view, with the causes that the header names. From a healthy row, it is
+ * the headline's own cause, because the next row below may be one of its victims.
+ */
 export const nextProblem = (
   rows: readonly TreeRow[],
   fromId: string | undefined,
   cluster?: Cluster,
 ): string | undefined => {
   const causes = cluster === undefined ? [] : namedCauses(cluster);
+  const isOnHealthyRow = rows.some(
+    (row) => row.id === fromId && rowVerdict(row) === 'ok' && !isCauseRow(row, causes),
+  );
+  const firstCause = cluster && isOnHealthyRow ? causeRow(rows, cluster) : undefined;
+  if (firstCause !== undefined) return firstCause.id;
   // An automatically shown instance is skipped, because the row of its service stands for the same problem.
   return nextJumpTarget(
     rows.map((row) =>

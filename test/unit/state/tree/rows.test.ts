@@ -163,6 +163,14 @@ describe('nextProblem', () => {
     expect(nextProblem(rows, 'service:gone')).toBe('service:chainfire');
   });
 
+  test("goes from a healthy row to the headline's cause, and from there to the other causes", () => {
+    const cluster = evaluateWorld(broken);
+    const [healthyRow] = rows.filter((row) => row.kind === 'service' && row.state.verdict === 'ok');
+    expect(nextProblem(rows, healthyRow?.id)).toBe('service:flashdns');
+    expect(nextProblem(rows, healthyRow?.id, cluster)).toBe('service:chainfire');
+    expect(nextProblem(rows, 'service:chainfire', cluster)).toBe('service:flashdns');
+  });
+
   test('falls back to blocked or unknown rows if no row is broken, and skips services that are starting', () => {
     const symptomRows = rows.filter((row) => row.id === 'service:flaredb' || row.id === 'service:iam');
     expect(nextProblem(symptomRows, 'service:iam')).toBe('service:flaredb');
