@@ -19,7 +19,7 @@ import { changedUnits, changesOfKind, interruptedUnits, startedUnits } from '../
 import { serviceByName, serviceByUnit } from '../../model/topology/graph.ts';
 import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
 import type { Service } from '../../model/topology.ts';
-import { isDownForGood, isUp } from '../../model/unit-state.ts';
+import { isUp, staysDown } from '../../model/unit-state.ts';
 import { type PoolMembership, poolMemberships, withLocalProxies } from './balancers.ts';
 import type { ChangeSet } from './changes.ts';
 import type { ForecastScope } from './forecast.ts';
@@ -147,11 +147,11 @@ const decisionsFor = (
 const instancesWith = (cluster: Cluster, { node }: ChangeSet, changes: ChangeSet['changes']) =>
   instancesWithUnits(cluster, node, changedUnits(changes));
 
-/** Returns the instances that get the requests of a server, and that are still stopped after the action. */
+/** Returns the instances that get the requests of a server, and that are still stopped or crashing after the action. */
 const stoppedOnPath = ({ cluster, node, changes }: DrainInput, front: InstanceState) => {
   const started = instancesWithUnits(cluster, node, startedUnits(changes));
   return instancesOn(cluster, node)
-    .filter((instance) => instance.unit && isDownForGood(instance.unit) && !started.includes(instance))
+    .filter((instance) => instance.unit && staysDown(instance.unit) && !started.includes(instance))
     .filter((instance) => withLocalProxies(cluster, instance).includes(front));
 };
 

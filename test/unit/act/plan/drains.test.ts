@@ -8,7 +8,7 @@ import type { BalancerRuntime, LiveServer } from '../../../../src/model/backends
 import type { Observation } from '../../../../src/model/observation.ts';
 import { refuseConnections, START_MS } from '../../diagnose/world.ts';
 import { loggedServers, poolServer } from './balancer-facts.ts';
-import { planOn, STOPPED, smallCluster } from './small-cluster.ts';
+import { planOn, type Setup, STOPPED, smallCluster } from './small-cluster.ts';
 
 const READY: LiveServer = { admin: 'ready', isUp: true };
 const DRAINED: LiveServer = { admin: 'drained', isUp: true };
@@ -37,7 +37,7 @@ const leftDrained = (sinceMs = START_MS, isDeliberate?: true): Observation => ({
   ],
 });
 
-const siteWith = (units: Readonly<Record<string, typeof STOPPED>>, observations: readonly Observation[]) =>
+const siteWith = (units: Setup['units'], observations: readonly Observation[]) =>
   smallCluster({
     services: {
       'php-fpm': {},
@@ -137,6 +137,13 @@ describe('a server that an action has left drained', () => {
     const cluster = siteWith({ 'php-fpm@node01': STOPPED }, [...STILL_DRAINED, leftDrained()]);
     const { drains, undrained } = planOn(cluster, verb, target);
     expect([drains?.map(({ name }) => name), undrained]).toEqual([names, undefined]);
+  });
+
+  it('is not put back by a reload of nginx while PHP keeps crashing', () => {
+    const crashing = { active: 'activating', sub: 'auto-restart', result: 'exit-code', restarts: 5 } as const;
+    const cluster = siteWith({ 'php-fpm@node01': crashing }, [...STILL_DRAINED, leftDrained()]);
+    expect(planOn(cluster, 'reload', 'nginx@node01').drains).toBeUndefined();
+    expect(planOn(cluster, 'undrain', 'node01').confirmationText).toBe('node01');
   });
 
   it('is put back only on request after a day', () => {
