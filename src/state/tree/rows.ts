@@ -437,8 +437,8 @@ const isCauseRow = (row: TreeRow, causes: readonly Finding[]): boolean =>
   });
 
 /**
- * `nextJumpTarget` among the rows of the home view, with the causes that the header names. From a healthy row, it is
- * the headline's own cause, because the next row below may be one of its victims.
+ * `nextJumpTarget` among the rows of the home view, with the causes that the header names. From a healthy service, it
+ * is the headline's own cause, because the next row below may be one of its victims.
  */
 export const nextProblem = (
   rows: readonly TreeRow[],
@@ -446,10 +446,10 @@ export const nextProblem = (
   cluster?: Cluster,
 ): string | undefined => {
   const causes = cluster === undefined ? [] : namedCauses(cluster);
-  const isOnHealthyRow = rows.some(
-    (row) => row.id === fromId && rowVerdict(row) === 'ok' && !isCauseRow(row, causes),
-  );
-  const firstCause = cluster && isOnHealthyRow ? causeRow(rows, cluster) : undefined;
+  const from = rows.find(({ id }) => id === fromId);
+  const isOnHealthyService =
+    from?.kind === 'service' && rowVerdict(from) === 'ok' && !isCauseRow(from, causes);
+  const firstCause = cluster && isOnHealthyService ? causeRow(rows, cluster) : undefined;
   if (firstCause !== undefined) return firstCause.id;
   // An automatically shown instance is skipped, because the row of its service stands for the same problem.
   return nextJumpTarget(

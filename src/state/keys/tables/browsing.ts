@@ -78,7 +78,7 @@ export const BROWSING_KEYS = [
     command: 'next-problem',
     scopes: ['tree', 'nodes', 'units', 'first-boot'],
     title: 'next problem',
-    help: 'Go to the next row that is not ok; after the last, to the first.',
+    help: 'Go to the next problem; from a healthy service, to the main cause.',
     footer: (state) =>
       displayedData(state).cluster.verdict !== 'ok' && selectNextProblem(state) !== undefined,
     run: (state) => selectNextProblem(state) ?? { state, effects: [], notice: 'nothing is broken here' },

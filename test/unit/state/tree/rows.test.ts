@@ -163,12 +163,15 @@ describe('nextProblem', () => {
     expect(nextProblem(rows, 'service:gone')).toBe('service:chainfire');
   });
 
-  test("goes from a healthy row to the headline's cause, and from there to the other causes", () => {
-    const cluster = evaluateWorld(broken);
-    const [healthyRow] = rows.filter((row) => row.kind === 'service' && row.state.verdict === 'ok');
-    expect(nextProblem(rows, healthyRow?.id)).toBe('service:flashdns');
-    expect(nextProblem(rows, healthyRow?.id, cluster)).toBe('service:chainfire');
-    expect(nextProblem(rows, 'service:chainfire', cluster)).toBe('service:flashdns');
+  test("goes from a healthy service to the headline's cause, and from there to the other causes", () => {
+    const world = afterPolls(healthy, 2, (target, atMs) =>
+      ['iam@node02', 'k8shost@node02'].includes(target.instance) ? failingProbe(atMs, 'refused') : undefined,
+    );
+    const nextFrom = (id: string, unfolded: readonly string[] = []) =>
+      nextProblem(rowsOf(world, { unfolded: new Set(unfolded) }), id, evaluateWorld(world));
+    expect(nextFrom('service:novanet')).toBe('service:iam');
+    expect(nextFrom('service:iam')).toBe('service:k8shost');
+    expect(nextFrom('instance:k8shost@node01', ['service:k8shost'])).toBe('instance:k8shost@node02');
   });
 
   test('falls back to blocked or unknown rows if no row is broken, and skips services that are starting', () => {
