@@ -185,7 +185,7 @@ it('the fix reaches the second node while a unit on the first one waits for it',
     'group.yaml': JSON.stringify(topology),
   });
   const session = await operator.open(160, 40);
-  await session.until((text) => /cause .*node01, node02/u.test(text) && text.includes('F fix'));
+  await session.until(/next +rerun enrol on node01 .*F fix\s+then +rerun enrol on node02/u);
   await pressAndConfirm(session, 'F', 'Fix: ');
   for (const node of members)
     await expect.poll(() => unitProperty(node, 'member', 'ActiveState')).toBe('activating');
