@@ -254,7 +254,8 @@ describe('the console on a cluster without a topology file', () => {
     await patronictl('pause', '--wait');
     const stop = '/usr/lib/postgresql/15/bin/pg_ctl -D /var/lib/postgresql/15/shop stop -m fast';
     await onHost(node, 'su', 'postgres', '-c', stop);
-    const text = await session.until(/Patroni has no leader: 2 of 3 members answer/);
+    // For the first seconds, the replicas still see the lock of the old primary, and do not know why nobody leads.
+    const text = await session.until(/Patroni has no leader: is paused, so no replica takes over/);
     expect(text).toContain('Programs cannot write to their database.');
     expect(text).toMatch(new RegExp(`(?:cause|seen) +patroni on ${node}`));
     await patronictl('resume', '--wait');
