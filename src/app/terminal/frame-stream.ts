@@ -105,13 +105,15 @@ export const createFrameStream = (
   let isOnScreen = false;
   let needsDraw = false;
 
-  const draw = (): void => {
-    if (!needsDraw) return;
+  /** While the terminal has not taken the last frame, only the newest one is kept, unless it `isUrgent`. */
+  const draw = (isUrgent = false): void => {
+    const isWriting = terminal.writableLength > 0;
+    if (!needsDraw || (isWriting && !isUrgent)) return;
     needsDraw = false;
     const rows = transformFrame(frame).split('\n');
     const changes = changedCells(drawnRows, rows);
     drawnRows = rows;
-    if (changes !== '') terminal.write(changes);
+    if (changes !== '') terminal.write(changes, () => draw());
   };
   // Ink needs two frames for a box that is measured. Deferring the draw skips the first.
   const drawSoon = (): void => {
@@ -133,7 +135,7 @@ export const createFrameStream = (
       return true;
     }
     // Ink writes an empty string with a callback to wait until the terminal has received the frame.
-    if (done !== undefined) draw();
+    if (done !== undefined) draw(true);
     return terminal.write(switchModes(text), done);
   };
   return {
