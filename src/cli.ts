@@ -5,6 +5,7 @@
 import { enableCompileCache } from 'node:module';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
 import { type ProcessAccess, runArgs } from './commands/run-args.ts';
 import { systemClock } from './lib/clock.ts';
 import { limitHeapGrowth } from './lib/heap.ts';
@@ -49,9 +50,18 @@ const SIGTERM = 15;
 /** The exit code to use when the reader of stdout closes the pipe. */
 let brokenPipeCode = 0;
 
+/** Resolved by SIGINT and SIGTERM, but not by the loss of the terminal. */
+const termination = Promise.withResolvers<void>();
+const terminate = (signal: number): void => {
+  stopCommand(SIGNAL_EXIT_BASE + signal);
+  termination.resolve();
+};
+/** The work that the command has asked to finish before the process exits. */
+let lastWork: Promise<unknown> = Promise.resolve();
+
 let onInterrupt: (() => void) | undefined;
 const handleInterrupt = (): void => {
-  if (onInterrupt === undefined) stopCommand(SIGNAL_EXIT_BASE + SIGINT);
+  if (onInterrupt === undefined) terminate(SIGINT);
   else onInterrupt();
 };
 
@@ -62,7 +72,7 @@ const begin: ProcessAccess['begin'] = (command) => {
   // The caller has not read the result: what follows `wait | head` must not take exit code 0 for success.
   if (command.reportsByExitCode) brokenPipeCode = SIGNAL_EXIT_BASE + SIGPIPE;
   process.on('SIGINT', handleInterrupt);
-  process.on('SIGTERM', () => stopCommand(SIGNAL_EXIT_BASE + SIGTERM));
+  process.on('SIGTERM', () => terminate(SIGTERM));
   process.on('SIGHUP', () => stopCommand(SIGNAL_EXIT_BASE + SIGHUP));
   return {
     ...environment,
@@ -70,6 +80,10 @@ const begin: ProcessAccess['begin'] = (command) => {
     clock: systemClock,
     random: Math.random,
     stopped: stopController.signal,
+    finishBeforeExit: async (work) => {
+      lastWork = Promise.race([work, termination.promise]);
+      await lastWork;
+    },
     setCrashHandler: (handler) => {
       onCrash = handler ?? crash;
     },
@@ -84,11 +98,17 @@ const begin: ProcessAccess['begin'] = (command) => {
 
 /** The time allowed for a clean shutdown, which closes connections and removes directories. */
 const SHUTDOWN_MS = 2000;
+const exitAfterLastWork = async (): Promise<void> => {
+  const isPending = (await Promise.race([lastWork, setImmediate('pending')])) === 'pending';
+  if (!isPending) process.exit(stopCode);
+  await lastWork;
+  setTimeout(exitAfterLastWork, SHUTDOWN_MS).unref();
+};
 // A closed pipe or terminal (`plasmatop | head -1`) is not an error. The command still shuts down cleanly, because
 // exiting at once would leave the connections to all nodes and their sockets behind.
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   stopCommand(error.code === 'EPIPE' || error.code === 'EIO' ? brokenPipeCode : EX_SOFTWARE);
-  setTimeout(() => process.exit(stopCode), SHUTDOWN_MS).unref();
+  setTimeout(exitAfterLastWork, SHUTDOWN_MS).unref();
 });
 // Errors of stderr are ignored: there is nowhere to report them.
 process.stderr.on('error', () => {});

@@ -88,6 +88,8 @@ export type App = Pick<
   readonly onConfigured: (listener: (config: Config) => void) => () => void;
   /** Starts to show the actions of other consoles whose end is missing in the audit. */
   readonly watchUnresolved: () => void;
+  /** Begins no further step, and resolves when the running ones have ended and have put their servers back. */
+  readonly finishRunningSteps: () => Promise<unknown>;
   /**
    * Ends polling and closes every connection, within about a second. Commands on the nodes continue under systemd.
    * Resolves with the actions whose outcome is unknown.
@@ -374,6 +376,7 @@ export const createApp = (options: AppOptions): App => {
     },
     refreshPlanInputs: (plans) => session.refreshPlanInputs(plans),
     collect,
+    finishRunningSteps: () => Promise.all([session.rollouts?.close(), session.runner?.finish()]),
     stop: async () => {
       pendingConfig = undefined;
       unsubscribePending();

@@ -1,9 +1,10 @@
 /** Reads the facts that come from the audit file: maintenance, failed attempts, and what actions have left behind. */
 
 import { failedAttemptsIn } from '../act/audit/failed-attempts.ts';
-import { failedReloadsIn, leftDrainedIn } from '../act/audit/leftovers.ts';
+import { drainsUnderWayIn, failedReloadsIn, leftDrainedIn } from '../act/audit/leftovers.ts';
 import { maintenanceIn, maintenanceObservations } from '../act/audit/maintenance-windows.ts';
-import { thisProcess } from '../act/audit-file/audit.ts';
+import { type AuditEntry, personOf } from '../act/audit/records.ts';
+import { currentOperator, thisProcess } from '../act/audit-file/audit.ts';
 import { readAuditSince } from '../act/audit-file/read.ts';
 import { isUnderWay } from '../act/outcome/watch-unresolved.ts';
 import type { Config } from '../config/types.ts';
@@ -32,16 +33,22 @@ export const readAuditFacts = async (
   config: Config,
   nowMs: number,
   report: (problem: string) => void,
-  currentFacts?: Pick<ClusterFacts, 'maintenance' | 'failedAttempts' | 'failedReloads' | 'leftDrained'>,
+  currentFacts?: Pick<
+    ClusterFacts,
+    'maintenance' | 'failedAttempts' | 'failedReloads' | 'leftDrained' | 'drainsUnderWay'
+  >,
 ): Promise<readonly Observation[]> => {
   const { entries, problem } = await readAuditSince(config.audit.file, nowMs - MAX_MAINTENANCE_MS);
   if (problem !== undefined) report(`maintenance may be missing: ${problem}`);
   const attempts = Map.groupBy(failedAttemptsIn(entries, config, nowMs), ({ target }) => target.node);
-  const drained = leftDrainedIn(entries, config, (entry) => isUnderWay(entry, thisProcess().host, nowMs));
+  const isRunning = (entry: AuditEntry): boolean => isUnderWay(entry, thisProcess().host, nowMs);
+  const drained = leftDrainedIn(entries, config, isRunning, personOf(currentOperator(process.env)));
+  const draining = drainsUnderWayIn(entries, config, isRunning);
   return [
     ...maintenanceObservations(maintenanceIn(entries, config), nowMs, currentFacts?.maintenance.keys()),
     ...observationsOf('failedAttempts', attempts, currentFacts?.failedAttempts),
     ...observationsOf('failedReloads', failedReloadsIn(entries, config), currentFacts?.failedReloads),
     ...observationsOf('leftDrained', drained, currentFacts?.leftDrained),
+    ...observationsOf('drainsUnderWay', draining, currentFacts?.drainsUnderWay),
   ];
 };

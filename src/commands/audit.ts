@@ -80,7 +80,7 @@ export const auditJson = (entry: AuditEntry): string => {
     previousRuns: Object.fromEntries(entry.previousRuns),
     outcome: end?.outcome ?? null,
     ...(end && {
-      ...pick(end, 'message', 'exitCode', 'durationMs', 'leftDrained'),
+      ...pick(end, 'message', 'notes', 'exitCode', 'durationMs', 'leftDrained'),
       endedAt: new Date(end.atMs).toISOString(),
       runs: Object.fromEntries(end.runs),
     }),

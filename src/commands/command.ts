@@ -26,6 +26,11 @@ export type CommandContext<
   readonly network?: Network;
   /** Aborted by the first SIGINT, SIGTERM or SIGHUP. */
   readonly stopped: AbortSignal;
+  /**
+   * Waits for `work` although the terminal or the pipe is gone. Resolves at once after a SIGINT or SIGTERM, because
+   * somebody then wants the command to end now.
+   */
+  readonly finishBeforeExit: (work: Promise<unknown>) => Promise<void>;
   /** Passes uncaught errors to `handler`. Undefined restores the default, which prints the error and exits. */
   readonly setCrashHandler: (handler: ((error: unknown) => void) | undefined) => void;
   /** Passes the signals of Ctrl-C and Ctrl-\\ to `handler`. Undefined restores the default, which ends the command. */

@@ -51,6 +51,7 @@ import {
   startPosition,
   startText,
 } from './steps/proposal.ts';
+import { undrainSteps } from './steps/undrain.ts';
 
 export const RUNNING_UNIT_STATE = { active: 'active', sub: 'running', result: 'success', job: 0 } as const;
 
@@ -447,5 +448,6 @@ export const nextSteps = (cluster: Cluster, guard?: Guard): readonly NextStep[] 
   const feasible = withSshFirst(cluster, withWaitSteps(cluster, proposals));
   // 4. Order the steps.
   const ordered = orderWithGuard(cluster, feasible, guard);
-  return withHeadlineFirst(cluster, withLogFirst(cluster, ordered));
+  // An undrain ends an outage sooner than any repair.
+  return [...undrainSteps(cluster, causes), ...withHeadlineFirst(cluster, withLogFirst(cluster, ordered))];
 };

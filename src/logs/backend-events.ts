@@ -4,7 +4,7 @@
  * copy on stderr together with the requests of a busy site. Each worker process starts with all servers up, unless
  * it restores them from a state file, so the state is kept by worker. Pure.
  */
-import { type Backend, FAILOVER_MS, type UnusableServer } from '../model/backends.ts';
+import { type Backend, FAILOVER_MS, type LoggedDrain, type UnusableServer } from '../model/backends.ts';
 import { sanitiseLine } from '../model/text/sanitise.ts';
 
 /** `pid` is the writer according to journald. `atMs` is by our clock. */
@@ -62,6 +62,11 @@ const STATE_PATTERNS = [
   ['up', /^is UP/u],
 ] as const;
 
+/** HAProxy repeats "remains in" whenever a drained server goes down or up, and for a drain in a state file. */
+const OWN_DRAIN = /^(?:enters drain state\.|remains in forced drain)/u;
+/** These lines end a drain, or replace it with a maintenance. */
+const END_OF_DRAIN = /\(leaving |(?:for|enters) maintenance/u;
+
 type Server = Omit<UnusableServer, 'state'> & {
   readonly state: (typeof STATE_PATTERNS)[number][0];
   /** The latest failures, oldest first. */
@@ -70,6 +75,8 @@ type Server = Omit<UnusableServer, 'state'> & {
 
 type BackendHistory = {
   readonly servers: Map<string, Server>;
+  /** When each drained server was drained, by its name. */
+  readonly drainedMs: Map<string, number>;
   /** The number of usable servers; undefined until a line has given it. */
   usable?: number;
   /** When `usable` last changed. */
@@ -100,7 +107,12 @@ const ensureWorker = ({ workers }: BalancerLog, pid: string): Worker => {
 };
 
 const ensureHistory = ({ backends, startMs }: Worker, name: string, atMs: number): BackendHistory => {
-  const history = backends.get(name) ?? { servers: new Map(), changedMs: startMs ?? atMs, usual: 0 };
+  const history = backends.get(name) ?? {
+    servers: new Map(),
+    drainedMs: new Map(),
+    changedMs: startMs ?? atMs,
+    usual: 0,
+  };
   if (backends.size < MAX_BACKENDS) backends.set(name, history);
   return history;
 };
@@ -166,6 +178,13 @@ const changeServer = (history: BackendHistory, name: string, text: string, atMs:
   history.servers.set(name, { ...server, state, failures: failures.slice(-FAILURES_TO_FLAP) });
 };
 
+/** Tracks drains apart from the state, because a drained server keeps being checked, and may go down and up. */
+const changeDrain = ({ drainedMs }: BackendHistory, name: string, text: string, atMs: number): void => {
+  if (END_OF_DRAIN.test(text)) drainedMs.delete(name);
+  else if (OWN_DRAIN.test(text) && !drainedMs.has(name) && drainedMs.size < MAX_SERVERS)
+    drainedMs.set(name, atMs);
+};
+
 /** Gives a restored server the state that it had in the previous worker, which may be a maintenance. */
 const keepEarlierState = (
   history: BackendHistory,
@@ -194,6 +213,7 @@ const addWorkerLine = (log: BalancerLog, pid: string, text: string, atMs: number
   const isFailedCheck = message.startsWith(',');
   if (isFailedCheck) history.failedCheck = { server, text: message };
   else changeServer(history, server, message, atMs);
+  if (!isFailedCheck) changeDrain(history, server, message, atMs);
   if (message.startsWith(RESTORED))
     keepEarlierState(history, log.workers.get(log.current ?? '')?.backends.get(backend), server, atMs);
 };
@@ -257,11 +277,25 @@ const backendAt = (name: string, history: BackendHistory, nowMs: number): Backen
   };
 };
 
-/** The backends with an unusable or flapping server. If the worker's start was not read, the newest writer counts. */
-export const backendsAt = ({ workers, current }: BalancerLog, nowMs: number): readonly Backend[] => {
+/** The backends of the current worker. If its start was not read, the newest writer counts. */
+const currentBackends = ({ workers, current }: BalancerLog): readonly [string, BackendHistory][] => {
   const newest = [...workers.values()].findLast(({ startMs }) => startMs === undefined);
   const worker = current === undefined ? newest : workers.get(current);
-  return [...(worker?.backends ?? [])]
+  return [...(worker?.backends ?? [])];
+};
+
+/** The backends with an unusable or flapping server. */
+export const backendsAt = (log: BalancerLog, nowMs: number): readonly Backend[] =>
+  currentBackends(log)
     .flatMap(([name, history]) => backendAt(name, history, nowMs))
     .toSorted((a, b) => a.name.localeCompare(b.name));
-};
+
+/** The servers that are drained, without those that only track a drained one. */
+export const drainsIn = (log: BalancerLog): readonly Omit<LoggedDrain, 'hosts' | 'ports'>[] =>
+  currentBackends(log).flatMap(([backend, { drainedMs }]) =>
+    [...drainedMs].map(([name, sinceMs]) => ({
+      backend: sanitiseLine(backend, NAME_CHARS),
+      name: sanitiseLine(name, NAME_CHARS),
+      sinceMs,
+    })),
+  );

@@ -237,6 +237,8 @@ export const actionSchema = z.object({
   runs: mapOf(z.string(), z.string()).optional(),
   /** Progress or result: "recovered in 6 s". */
   message: z.string(),
+  /** What happened on the way to the result, and what was not checked, one clause each. */
+  notes: z.array(z.string()).optional(),
   /** The text that is stored instead of `message`, if that quotes the output of a user-defined command. */
   storedMessage: z.string().optional(),
   /** Identifies the progress of a tracked action, and stays the same while only the times in `message` change. */

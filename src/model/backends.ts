@@ -34,12 +34,26 @@ const backendSchema = z.object({
 });
 export type Backend = Shape<typeof backendSchema>;
 
+const drainedServerSchema = z.object({
+  backend: z.string(),
+  name: z.string(),
+  /** When the drain was logged, by our clock, ms. */
+  sinceMs: z.number(),
+  /** As in `PoolServer`. Both are empty if the balancer's configuration could not be read. */
+  hosts: z.array(z.string()),
+  ports: z.array(z.number()),
+});
+/** A server that somebody has drained at run time, according to the balancer's log. */
+export type LoggedDrain = Shape<typeof drainedServerSchema>;
+
 export const balancerReadingSchema = z.object({
   unit: z.string(),
   /** The InvocationID of the run that was read. */
   invocation: z.string(),
   /** Only the backends with a server that is unusable or flapping. */
   backends: z.array(backendSchema),
+  /** Absent if no server is drained. */
+  drained: z.array(drainedServerSchema).optional(),
 });
 export type BalancerReading = Shape<typeof balancerReadingSchema>;
 
@@ -62,6 +76,8 @@ const poolServerSchema = z.object({
   ports: z.array(z.number()),
   isBackup: z.boolean(),
   isDisabled: z.boolean(),
+  /** How long nginx leaves the server out after a failure, ms. Absent if it never does. */
+  failTimeoutMs: z.number().optional(),
   live: liveServerSchema.optional(),
 });
 export type PoolServer = Shape<typeof poolServerSchema>;
@@ -76,6 +92,8 @@ const runtimeSchema = z.object({
   /** The command that connects to the runtime API. If there is none, `problem` says why. */
   client: z.array(z.string()).optional(),
   problem: z.string().optional(),
+  /** A worker from before a reload still runs. The runtime API does not count its requests. */
+  hasOldWorker: z.literal(true).optional(),
 });
 export type BalancerRuntime = Shape<typeof runtimeSchema>;
 

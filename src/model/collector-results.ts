@@ -36,6 +36,7 @@ export const REPLACES_PREVIOUS: { readonly [Name in ResultName]: (result: NodeRe
   failedAttempts: always,
   failedReloads: always,
   leftDrained: always,
+  drainsUnderWay: always,
   configTests: always,
   processStats: always,
   titles: always,

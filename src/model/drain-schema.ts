@@ -23,6 +23,8 @@ export const drainSchema = z.discriminatedUnion('kind', [
     client: argv,
     backend: z.string(),
     server: z.string(),
+    /** A worker from before a reload still runs, and may have requests on the server that nothing counts. */
+    hasOldWorker: z.literal(true).optional(),
   }),
   z.object({ ...commonKeys, kind: z.literal('commands'), run: argv, undo: argv }),
 ]);
@@ -33,9 +35,11 @@ export type HaproxyDrain = Extract<Drain, { readonly kind: 'haproxy' }>;
 export const leftDrainedSchema = z.object({
   name: z.string(),
   target: targetSchema,
-  /** When the action began, ms since the epoch. */
+  /** When the action ended, or else when it began, ms since the epoch. */
   sinceMs: z.number(),
   /** An operator has asked for the drain itself, so only an undrain ends it. */
   isDeliberate: z.literal(true).optional(),
+  /** The person who ran the action; absent if that is the operator of this console. */
+  by: z.string().optional(),
 });
 export type LeftDrained = Shape<typeof leftDrainedSchema>;

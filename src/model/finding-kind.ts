@@ -40,6 +40,7 @@ export type FindingKind =
   | 'logged-error'
   | 'loopback-only'
   | 'left-drained'
+  | 'drain-ended'
   | 'memory-limit'
   | 'network-partition'
   | 'next-start-at-risk'

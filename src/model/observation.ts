@@ -381,10 +381,12 @@ export const nodeResultsSchema = z.object({
   followUps: followUpsSchema,
   /** This answer comes from the audit file, not from the node. */
   maintenance: z.array(maintenanceSchema),
-  /** These three also come from the audit file. */
+  /** These four also come from the audit file. */
   failedAttempts: z.array(failedAttemptSchema),
   failedReloads: z.array(failedReloadSchema),
   leftDrained: z.array(leftDrainedSchema),
+  /** The names of the servers that unfinished actions on the node drain or put back. */
+  drainsUnderWay: z.array(z.string()),
   processStats: processStatsSchema,
   titles: z.array(titleReadingSchema),
   programs: z.array(programSchema),

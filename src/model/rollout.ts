@@ -24,6 +24,11 @@ const rolloutRequestSchema = z.object({
   name: z.string(),
   /** How many targets run at a time if each batch waits for the one before; at least 1. */
   batch: number,
+  /**
+   * How long the first instance of a service must work before the others follow, ms. A request may omit it for the
+   * default. A plan has it only if the rollout could spread a bad version.
+   */
+  canaryMs: number.optional(),
 });
 export type RolloutRequest = Shape<typeof rolloutRequestSchema>;
 
@@ -97,6 +102,8 @@ export const rolloutStateSchema = z.enum(['running', 'gate', 'paused', 'stopped'
 export type RolloutStep = PlannedStep & {
   /** `skipped`: the rollout ended before this step began. */
   readonly state: 'waiting' | 'running' | 'ended' | 'skipped';
+  /** Why a fix has skipped the step. */
+  readonly skipReason?: string;
   /** Absent until the step has begun. */
   readonly action?: Action;
 };
@@ -111,6 +118,6 @@ export type Rollout = {
   readonly steps: readonly RolloutStep[];
   readonly startedAtMs: number;
   readonly endedAtMs?: number;
-  /** "waiting for quorum 3/3: chainfire has 2", "aborted; done node01; not started node03". */
+  /** "waiting for quorum 3/3: chainfire has 2", "aborted; node03 was not touched". */
   readonly message: string;
 };

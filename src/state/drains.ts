@@ -1,8 +1,9 @@
 /** Chooses the targets of `:drain` and `:undrain`. */
 
-import { leftDrained } from '../diagnose/signals/after-actions.ts';
+import { drainedServers, vanishedDrains } from '../diagnose/signals/drains.ts';
 import type { ActionRequest, ActionTarget } from '../model/action.ts';
 import { targetName } from '../model/actions/action-name.ts';
+import type { Cluster } from '../model/cluster.ts';
 import type { Topology } from '../model/topology.ts';
 import { selectedSubject } from './rows.ts';
 import type { AppState } from './state.ts';
@@ -11,6 +12,10 @@ import { targetOf } from './subjects.ts';
 /** Whether the cluster has HAProxy, or a service with drain commands of its own. */
 export const hasDrainableBalancer = ({ services }: Topology): boolean =>
   services.some(({ proxySyntax, drain }) => proxySyntax === 'haproxy' || drain !== undefined);
+
+/** Returns what `:undrain` applies to. For a drain that has ended by itself, it only ends the warning. */
+export const undrainTargets = (cluster: Cluster): readonly ActionTarget[] =>
+  [...drainedServers(cluster), ...vanishedDrains(cluster)].map(({ target }) => target);
 
 const selectedTarget = (state: AppState): ActionTarget | undefined => {
   const subject = selectedSubject(state);
@@ -31,12 +36,12 @@ export const drainRequest = (state: AppState): ActionRequest | string => {
  */
 export const undrainRequest = (state: AppState): ActionRequest | string => {
   const selected = selectedTarget(state);
-  const targets = leftDrained(state.cluster).map(({ target }) => target);
+  const targets = undrainTargets(state.cluster);
   if (selected?.kind === 'node' && targets.some(({ node }) => node === selected.node))
     return { verb: 'undrain', target: selected };
   const target =
     targets.find((one) => selected !== undefined && targetName(one) === targetName(selected)) ??
     targets.find(({ node }) => node === selected?.node) ??
     targets[0];
-  return target === undefined ? 'no server was left drained' : { verb: 'undrain', target };
+  return target === undefined ? 'no server is drained' : { verb: 'undrain', target };
 };

@@ -6,6 +6,7 @@
 import { type InterruptedRollout, serviceOfRemainingTargets } from '../act/audit/interrupted.ts';
 import { isOffered } from '../act/plan/eligibility.ts';
 import { rolloutName } from '../act/plan/rollout-text.ts';
+import { CANARY_CHOICES_MS } from '../act/rollout/canary.ts';
 import type { ActionRequest, ActionTarget, Plan, Verb } from '../model/action.ts';
 import { targetShortName } from '../model/actions/action-name.ts';
 import { isAdHoc } from '../model/actions/custom-command.ts';
@@ -48,8 +49,17 @@ export const reloadAlternative = (state: AppState): RolloutRequest | undefined =
     target.kind === 'instance' &&
     units.every((unit) => isOffered('reload', unitIn(facts.units.get(target.node), unit)));
   if (plans.length === 0 || !plans.every(canReload)) return undefined;
-  const { targets, name, batch } = dialog.plan;
-  return { verb: 'reload', targets, name, batch };
+  const { targets, name, batch, canaryMs } = dialog.plan;
+  return { verb: 'reload', targets, name, batch, canaryMs };
+};
+
+/** Returns the request of the open confirmation with the next shorter wait for its canary, or else the longest. */
+export const otherCanaryRequest = ({ ui: { dialog } }: AppState): RolloutRequest | undefined => {
+  if (dialog?.kind !== 'confirm') return undefined;
+  const { verb, customCommand, targets, name, batch, canaryMs: currentMs } = dialog.plan;
+  if (verb === 'fix' || currentMs === undefined) return undefined;
+  const canaryMs = CANARY_CHOICES_MS.find((ms) => ms < currentMs) ?? CANARY_CHOICES_MS[0];
+  return { verb, customCommand, targets, name, batch, canaryMs };
 };
 
 /** Returns the interrupted rollout, until the operator has dismissed the line about it. */

@@ -2,6 +2,7 @@
  * Tests how `plasmatop restart` handles a real terminal, signals and real ssh. Its logic is tested in test/sim/act.
  */
 import { expect, it, onTestFinished } from 'vitest';
+import { waitFor } from '../helpers/wait-for.ts';
 import { EXIT } from '../sim/harness/exit-codes.ts';
 import { type DemoCluster, startDemoCluster } from './demo-cluster.ts';
 import { launch } from './driver.ts';
@@ -51,4 +52,35 @@ it.each([
   expect(session.text()).toMatch(/cancelled after .*systemd continues what was sent/u);
   expect(await sshClientsOf(session.pid)).toEqual([]);
   expect(await cluster.audit()).toMatchObject([{ phase: 'intent' }, { outcome: 'cancelled' }]);
+});
+
+const STOP_OUTPUT = '\u0013';
+
+it('a restart finishes after its terminal has hung up, and leaves no ssh process', async () => {
+  const cluster = await startCluster();
+  const session = launchRestart(cluster, 'fiberlb', '--rolling', '--yes', '--canary', '5s');
+  await session.until(/node01 +watching/u);
+  session.hangUp();
+  await waitFor(async () => expect((await cluster.audit()).at(-1)).toMatchObject({ phase: 'rollout-end' }));
+  expect(await cluster.audit()).toMatchObject([
+    {},
+    { phase: 'intent' },
+    { outcome: 'succeeded' },
+    { interrupted: true },
+  ]);
+  await waitFor(async () => expect(await sshClientsOf(session.pid)).toEqual([]));
+});
+
+it('a rolling restart goes on while its terminal takes no output, and prints everything afterwards', async () => {
+  const cluster = await startCluster();
+  const session = launchRestart(cluster, 'fiberlb', '--rolling', '--yes', '--canary', '0');
+  await session.until(/node01 +running/u);
+  session.type(STOP_OUTPUT);
+  await waitFor(async () =>
+    expect((await cluster.audit()).at(-1)).toMatchObject({ phase: 'rollout-end', outcome: 'done' }),
+  );
+  expect(session.text()).not.toContain('are healthy');
+  session.type('\u0011');
+  expect((await session.exited).code).toBe(0);
+  expect(session.text()).toMatch(/node03 +succeeded[\s\S]*are healthy/u);
 });

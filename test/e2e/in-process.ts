@@ -49,6 +49,7 @@ export const runInProcess = async (
       clock: systemClock,
       random: Math.random,
       stopped: AbortSignal.timeout(TIMEOUT_MS),
+      finishBeforeExit: async () => {},
       setCrashHandler: () => {},
       setInterruptHandler: () => {},
     }),

@@ -6,6 +6,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, it, onTestFinished } from 'vitest';
+import { pattern, READY_FOR_YES } from '../helpers/screen-text.ts';
 import { newStateHome } from '../helpers/state-home.ts';
 import { missingToolReason } from '../helpers/tool.ts';
 import { waitFor } from '../helpers/wait-for.ts';
@@ -42,6 +43,27 @@ it('the console restores its screen after 200 resizes, and after a resize has er
   expect(helpOf(session.text())).toBe('');
   session.kill('SIGWINCH');
   await session.until((text) => helpOf(text) === help);
+});
+
+it('an action ends while the terminal takes no output, and the screen catches up afterwards', async () => {
+  const cluster = await startTestCluster('--speed', '20');
+  const session = await openTestConsole(cluster);
+  // In raw mode, Ctrl-S is an ordinary key, so the output is suspended from outside.
+  const setFlow = (action: 'TCOOFF' | 'TCOON') =>
+    execa('perl', [
+      '-MPOSIX',
+      '-e',
+      `tcflow(POSIX::open(shift, O_WRONLY | O_NOCTTY), ${action}) or die $!`,
+      `/proc/${session.pid}/fd/1`,
+    ]);
+  await session.press('/', ...'fiberlb', 'enter', 'g', 'right', 'down', 'r');
+  await session.until(pattern`${READY_FOR_YES}`);
+  await setFlow('TCOOFF');
+  session.type('ctrl-y');
+  await waitFor(async () => expect((await cluster.audit()).at(-1)).toMatchObject({ outcome: 'succeeded' }));
+  expect(session.text()).toMatch(READY_FOR_YES);
+  await setFlow('TCOON');
+  await session.until(/● restart fiberlb@node01/u);
 });
 
 it('--version prints no warning about unknown V8 flags', async () => {

@@ -7,16 +7,23 @@ import { isGoodOutcome } from '../../model/actions/verbs.ts';
 import type { FailedReload } from '../../model/attempt-schema.ts';
 import type { LeftDrained } from '../../model/drain-schema.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import { type AuditEntry, type ClusterDescription, isAboutMachineOf, recordedTarget } from './records.ts';
+import {
+  type AuditEntry,
+  type ClusterDescription,
+  isAboutMachineOf,
+  personOf,
+  recordedTarget,
+} from './records.ts';
 
 /**
  * Returns the servers whose last action has not put them back. `entries` are oldest first. `isUnderWay` tells whether
- * the console of an entry without an end still works on it.
+ * the console of an entry without an end still works on it. `operator` is the person who runs this console.
  */
 export const leftDrainedIn = (
   entries: readonly AuditEntry[],
   { topology, inventory }: ClusterDescription,
   isUnderWay: (entry: AuditEntry) => boolean,
+  operator: string,
 ): ReadonlyMap<NodeName, readonly LeftDrained[]> => {
   const drainedBy = new Map<string, AuditEntry>();
   for (const entry of entries.filter((one) => one.drains && isAboutMachineOf(one, inventory))) {
@@ -31,10 +38,28 @@ export const leftDrainedIn = (
   const servers = [...drainedBy].map(([name, entry]) => ({
     name,
     target: recordedTarget(entry, topology),
-    sinceMs: entry.atMs,
+    sinceMs: entry.end?.atMs ?? entry.atMs,
     ...(entry.verb === 'drain' && { isDeliberate: true as const }),
+    ...(personOf(entry.user) !== operator && { by: personOf(entry.user) }),
   }));
   return Map.groupBy(servers, ({ target }) => target.node);
+};
+
+/** Returns the names of the servers that unfinished actions drain or put back, by the node of the action. */
+export const drainsUnderWayIn = (
+  entries: readonly AuditEntry[],
+  { inventory }: ClusterDescription,
+  isUnderWay: (entry: AuditEntry) => boolean,
+): ReadonlyMap<NodeName, readonly string[]> => {
+  const unfinished = entries.filter(
+    (entry) => entry.drains && !entry.end && isAboutMachineOf(entry, inventory) && isUnderWay(entry),
+  );
+  return new Map(
+    [...Map.groupBy(unfinished, ({ node }) => node)].map(([node, nodeEntries]) => [
+      node,
+      nodeEntries.flatMap(({ drains = [] }) => drains),
+    ]),
+  );
 };
 
 /** Returns the last reload of each unit, if its command was accepted but the program has rejected its files. */

@@ -50,6 +50,7 @@ const endOf = (fields: Fields, atMs: number): AuditEnd => ({
   atMs,
   outcome: asText(fields.outcome) || 'unknown',
   message: asText(fields.message),
+  ...(fields.notes !== undefined && { notes: asTextList(fields.notes) }),
   exitCode: asNumber(fields.exitCode),
   durationMs: asNumber(fields.durationMs),
   runs: asTextMap(fields.runs),

@@ -71,6 +71,8 @@ type RolloutCommon = RecordCommon & {
   /** In the planned order. */
   readonly targets: readonly string[];
   readonly batch: number;
+  /** How long the first instance must work before the others follow, ms; absent if the rollout has no canary. */
+  readonly canaryMs?: number;
 };
 
 export type RolloutRecord =
@@ -140,6 +142,7 @@ export type AuditRecord =
       readonly phase: 'outcome';
       readonly outcome: ActionOutcome;
       readonly message: string;
+      readonly notes?: readonly string[];
       /** The exit code of the command on the node; absent when it did not return. */
       readonly exitCode?: number;
       readonly durationMs: number;
@@ -165,6 +168,7 @@ export type AuditEnd = {
   readonly atMs: number;
   readonly outcome: string;
   readonly message: string;
+  readonly notes?: readonly string[];
   readonly exitCode?: number;
   readonly durationMs?: number;
   readonly runs: ReadonlyMap<UnitName, string>;

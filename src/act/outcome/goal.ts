@@ -12,6 +12,8 @@ export type ActionEnd = {
   readonly outcome: ActionOutcome;
   /** The explanation for the operator and the audit log, such as "recovered in 6 s". */
   readonly message: string;
+  /** What happened on the way, and what was not checked. The details page shows these clauses. */
+  readonly notes?: readonly string[];
   /** The last line that a custom command printed. It may hold a secret, so it is displayed but never stored. */
   readonly lastLine?: string;
   readonly exitCode?: number;
@@ -22,6 +24,9 @@ export type ActionEnd = {
   /** The wall time since which the units have been healthy and in service, ms. Later requests show the result. */
   readonly servesSinceMs?: number;
 };
+
+export const withNotes = (end: ActionEnd, ...notes: readonly string[]): ActionEnd =>
+  notes.length === 0 ? end : { ...end, notes: [...(end.notes ?? []), ...notes] };
 
 export const ABANDONED: ActionEnd = {
   outcome: 'cancelled',

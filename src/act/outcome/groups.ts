@@ -67,9 +67,9 @@ const compareSince = (before: Cluster, after: Cluster, group: StepGroup, sinceMs
   return { ...comparison, verdict: 'unfinished', text, awaitsResponse: true };
 };
 
-const withNotes = (end: ActionEnd, notes: readonly string[]): ActionEnd => ({
+const withRemarks = (end: ActionEnd, remarks: readonly string[]): ActionEnd => ({
   ...end,
-  message: [end.message, ...new Set(notes)].filter(Boolean).join('; '),
+  message: [end.message, ...new Set(remarks)].filter(Boolean).join('; '),
 });
 
 /**
@@ -82,9 +82,9 @@ const withComparisons = (
   isStepOnly: boolean,
 ): ActionEnd => {
   const changes = groups.map((group) => group.changes);
-  if (!isGoodOutcome(end.outcome)) return withNotes(end, changes);
+  if (!isGoodOutcome(end.outcome)) return withRemarks(end, changes);
   const bad = groups.find(({ verdict }) => verdict === 'bad');
-  if (bad) return withNotes({ outcome: 'not-healthy', message: `the step ran, but ${bad.text}` }, changes);
+  if (bad) return withRemarks({ outcome: 'not-healthy', message: `the step ran, but ${bad.text}` }, changes);
   const notable = groups.filter(({ verdict, mustJoin, changes }) =>
     verdict === 'sound' ? isStepOnly && changes === '' : isStepOnly || mustJoin,
   );
@@ -93,7 +93,7 @@ const withComparisons = (
     groups.some(
       ({ verdict, mustJoin }) => verdict === 'unfinished' || (verdict === 'not-compared' && mustJoin),
     );
-  return withNotes(isUnverified ? { ...end, outcome: 'unverified' } : end, [
+  return withRemarks(isUnverified ? { ...end, outcome: 'unverified' } : end, [
     ...notable.map(({ text }) => text),
     ...changes,
   ]);

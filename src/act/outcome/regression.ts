@@ -23,7 +23,7 @@ import type { Inspection } from '../../observe/processes/inspect.ts';
 import type { SshConnection } from '../../observe/ssh/types.ts';
 import type { RunnerOptions } from '../run/runner-options.ts';
 import { createClientVerifier } from './clients.ts';
-import { ABANDONED, type ActionEnd } from './goal.ts';
+import { ABANDONED, type ActionEnd, withNotes } from './goal.ts';
 import { createRequestVerifier } from './requests.ts';
 
 /** Ports from this number on are assigned by the kernel, and differ at each start. */
@@ -188,7 +188,7 @@ const comparableInspection = ({ options, plan, leaderCount, inspection }: Baseli
   return hasSteppedDown ? { ...inspection, sockets: undefined } : inspection;
 };
 
-/** Adds to a result's message what the inspections could not confirm. */
+/** Adds to a result's notes what the inspections could not confirm. */
 const withCaveats = (
   end: ActionEnd,
   before: Inspection,
@@ -199,10 +199,11 @@ const withCaveats = (
     ...(before.sockets && after.sockets ? [] : ['ports']),
     ...(before.lines && after.lines ? [] : ['log']),
   ];
-  const parts = [end.message];
-  if (awaitsWorkers) parts.push('no change of its workers was seen');
-  if (notCompared.length > 0) parts.push(`${sentenceList(notCompared)} not compared`);
-  return { ...end, message: parts.join('; ') };
+  return withNotes(
+    end,
+    ...(awaitsWorkers ? ['no change of its workers was seen'] : []),
+    ...(notCompared.length > 0 ? [`${sentenceList(notCompared)} not compared`] : []),
+  );
 };
 
 /** Inspects the units repeatedly, until they are as good as in the baseline, are clearly worse, or the time is up. */
@@ -220,7 +221,7 @@ const compareWithBaseline = async (
     if (signal.aborted) return ABANDONED;
     const before = comparableInspection(baseline);
     const regression = regressionOf(units, before, previous, current);
-    const end = (plan.verb === 'reload' && reloadEvidence(baseline, current)) || success;
+    const end = { ...success, ...(plan.verb === 'reload' && reloadEvidence(baseline, current)) };
     if (end.outcome === 'failed') return end;
 
     const hasTimedOut = options.clock.activeMs() >= deadlineMs;
@@ -281,7 +282,7 @@ export const beginComparison = async (
     inspection,
     inspectUnits,
   };
-  const verifyRequests = createRequestVerifier(options, signal);
+  const verifyRequests = createRequestVerifier(options, verbs[plan.verb].pastTense, signal);
   const verifyClients = createClientVerifier(options, plan, signal);
   return async (success, onProgress) => {
     const unitsResult = await compareWithBaseline(baseline, success, onProgress);

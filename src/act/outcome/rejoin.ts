@@ -17,9 +17,9 @@ import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
 import type { Service } from '../../model/topology.ts';
 import { isUp } from '../../model/unit-state.ts';
 import type { UnitConnection } from '../../observe/sockets/sockets.ts';
-import { poolMemberships, rejectingPool } from '../plan/balancers.ts';
+import { longestExclusion, poolMemberships, rejectingPool } from '../plan/balancers.ts';
 import { commandTimeoutMs, type RunnerOptions } from '../run/runner-options.ts';
-import { ABANDONED } from './goal.ts';
+import { ABANDONED, withNotes } from './goal.ts';
 import type { Comparison } from './regression.ts';
 
 const POLL_MS = 1000;
@@ -141,24 +141,32 @@ export const beginRejoinCheck = async (
     : await readConnections(options, candidates, signal);
   const members = candidates.filter((member) => requiredPeerCount(before, member) > 0);
   const isUnread = options.listConnections !== undefined && !isComplete(before, candidates);
-  const gap = isUnread ? '; its peer connections could not be compared' : '';
-  const timeoutMs = commandTimeoutMs(options, plan);
+  const gap = isUnread ? ['its peer connections could not be compared'] : [];
+  const exclusion = longestExclusion(cluster(), instances);
+  const timeoutMs = commandTimeoutMs(options, plan) + (exclusion?.ms ?? 0);
 
   return async (success, onProgress) => {
     const startedAtMs = clock.activeMs();
+    // A request may have failed until the moment at which the instance was first seen healthy.
+    const healthyForMs = Math.max(0, clock.now() - (success.servesSinceMs ?? Infinity));
+    const exclusionText = (waitedMs: number): string | [] =>
+      exclusion !== undefined && healthyForMs + waitedMs < exclusion.ms
+        ? `${exclusion.pool} may leave it out until its fail_timeout has passed`
+        : [];
     while (!signal.aborted) {
       const current = await readConnections(options, members, signal);
+      const waitedMs = clock.activeMs() - startedAtMs;
       const [missing] = [
         ...members.flatMap((member) => missingPeersText(before, current, member)),
         ...acceptedInstances.flatMap((instance) => rejectionText(cluster(), instance)),
-      ];
-      const waitedMs = clock.activeMs() - startedAtMs;
+        exclusionText(waitedMs),
+      ].flat();
       if (missing === undefined) {
-        const delay = waitedMs < POLL_MS ? '' : `; back in service ${formatAge(waitedMs)} later`;
+        const delay = waitedMs < POLL_MS ? [] : [`it was back in service ${formatAge(waitedMs)} later`];
         const wasOutMs = (success.servesSinceMs ?? Infinity) - beganMs;
-        const mayHaveJustRejoined = delay !== '' || (isBalanced && wasOutMs > UNNOTICED_MS);
+        const mayHaveJustRejoined = delay.length > 0 || (isBalanced && wasOutMs > UNNOTICED_MS);
         const servesSinceMs = mayHaveJustRejoined ? clock.now() : success.servesSinceMs;
-        return { ...success, servesSinceMs, message: `${success.message}${delay}${gap}` };
+        return withNotes({ ...success, servesSinceMs }, ...delay, ...gap);
       }
       if (waitedMs >= timeoutMs)
         return {

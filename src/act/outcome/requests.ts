@@ -86,17 +86,24 @@ export const nodesAwaitingRequests = (cluster: Cluster, sinceMs: number): Readon
 export const awaitsRequests = (cluster: Cluster, sinceMs: number, waitsSinceMs = sinceMs): boolean =>
   cluster.atMs - waitsSinceMs < REQUESTS_WAIT_MS && nodesAwaitingRequests(cluster, sinceMs).size > 0;
 
-/** Waits until the access logs show how requests fare after a change that ended at `endedMs`. Never rejects. */
+/**
+ * Waits until the access logs show how requests fare after a change that ended at `endedMs`, or until `isDecided`.
+ * Never rejects.
+ */
 export const awaitAccessLogs = async (
   { cluster, clock, readRequests }: RequestOptions,
   endedMs: number,
   signal: AbortSignal,
   onProgress: (message: string) => void,
+  isDecided = (): boolean => false,
 ): Promise<void> => {
   const untilMs = clock.activeMs() + REQUESTS_WAIT_MS;
   const waitsSinceMs = clock.now();
   const isWaiting = (): boolean =>
-    awaitsRequests(cluster(), endedMs, waitsSinceMs) && clock.activeMs() < untilMs && !signal.aborted;
+    awaitsRequests(cluster(), endedMs, waitsSinceMs) &&
+    clock.activeMs() < untilMs &&
+    !signal.aborted &&
+    !isDecided();
   if (!isWaiting()) return;
   onProgress('healthy, waiting for the access logs to show the result');
   const elapsedMs = Math.max(0, clock.now() - endedMs);
@@ -112,19 +119,23 @@ export const awaitAccessLogs = async (
 /**
  * Notes which requests fail before an action. The returned function waits for the requests after its success, and adds
  * what they show to the result. Failures that existed before may have another cause, so they do not fail the action.
+ * `pastTense` begins the message of a failure, as in "restarted".
  */
-export const createRequestVerifier = (options: RequestOptions, signal: AbortSignal) => {
+export const createRequestVerifier = (options: RequestOptions, pastTense: string, signal: AbortSignal) => {
   const { cluster, clock } = options;
   const before = requestFailuresByService(cluster());
   return async (end: ActionEnd, onProgress: (message: string) => void): Promise<ActionEnd> => {
     if (!isGoodOutcome(end.outcome)) return end;
     const endedMs = end.servesSinceMs ?? clock.now();
-    await awaitAccessLogs(options, endedMs, signal, onProgress);
+    // Users pay for each further second, so failures that have outlasted two readings end the wait.
+    const keepsFailing = (): boolean =>
+      worsenedRequestsText(cluster(), before, endedMs + 2 * INTERVAL_MS) !== undefined;
+    await awaitAccessLogs(options, endedMs, signal, onProgress, keepsFailing);
     if (signal.aborted) return ABANDONED;
     // The first reading after the action may still count requests that failed during it.
     const newFailures = worsenedRequestsText(cluster(), before, endedMs + INTERVAL_MS);
     if (newFailures !== undefined)
-      return { outcome: 'not-healthy', message: `${end.message}, but ${newFailures}` };
+      return { outcome: 'not-healthy', message: `${pastTense}, but ${newFailures}` };
     if (before.size === 0) return { ...end, servesSinceMs: endedMs };
     const failures = worsenedRequestsText(cluster());
     const isSilent = silentServices(cluster()).some((service) => before.has(service));

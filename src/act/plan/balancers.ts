@@ -9,12 +9,11 @@ import type { BalancerPools, BalancerRuntime, Pool, PoolServer } from '../../mod
 import { serversOf } from '../../model/checks/kinds.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import { instanceAt, isNodeUnreachable, membersOf, nodeByName } from '../../model/lookup.ts';
+import { isNodeUnreachable, membersOf } from '../../model/lookup.ts';
 import { changesOfKind, type PlannedChange } from '../../model/planned-change.ts';
-import { portsOf, serviceByName, transitiveClosure } from '../../model/topology/graph.ts';
+import { serverMatcher, withLocalProxies } from '../../model/pool-members.ts';
 import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
 import type { Service } from '../../model/topology.ts';
-import { isLoopbackAddress } from '../../model/traffic.ts';
 import { isUp } from '../../model/unit-state.ts';
 import { reloadedBalancers } from './balancer-reload.ts';
 
@@ -35,14 +34,6 @@ export type PoolMembership = {
   readonly runtime: BalancerRuntime | undefined;
 };
 
-/** Returns the instance, and the proxies on its node that pass requests to it. */
-export const withLocalProxies = (cluster: Cluster, instance: InstanceState): readonly InstanceState[] =>
-  transitiveClosure([instance], ({ service, node }) =>
-    cluster.topology.services
-      .filter(({ proxySyntax, sameNode }) => proxySyntax !== undefined && sameNode?.includes(service))
-      .flatMap(({ name }) => instanceAt(cluster, { service: name, node }) ?? []),
-  );
-
 const callsAcrossNodes = (
   { needs, mayNeed = [], sameNode }: Service,
   fronts: readonly InstanceState[],
@@ -51,10 +42,19 @@ const callsAcrossNodes = (
 
 type Balancer = { readonly service: Service; readonly instance: InstanceState };
 
-/** Returns the running balancers that may use these instances. A topology need not list what is behind HAProxy. */
-const possibleBalancers = (cluster: Cluster, fronts: readonly InstanceState[]): readonly Balancer[] =>
+/**
+ * Whether the service may balance over the instance. A topology need not list what is behind HAProxy, and cannot say
+ * that one instance of nginx is in front of the others.
+ */
+const mayBalance = (cluster: Cluster, service: Service, instance: InstanceState): boolean =>
+  service.logsBackends === true ||
+  (service.proxySyntax !== undefined && callsAcrossNodes(service, withLocalProxies(cluster, instance))) ||
+  (service.proxySyntax === 'nginx' && service.name === instance.service);
+
+/** Returns the running balancers that may use the instance. */
+const possibleBalancers = (cluster: Cluster, member: InstanceState): readonly Balancer[] =>
   cluster.topology.services
-    .filter((service) => service.logsBackends || (service.proxySyntax && callsAcrossNodes(service, fronts)))
+    .filter((service) => mayBalance(cluster, service, member))
     .flatMap((service) =>
       membersOf(cluster, service.name)
         .filter(({ unit, node }) => (unit === undefined || isUp(unit)) && !isNodeUnreachable(cluster, node))
@@ -67,17 +67,16 @@ export const balancerNodesFor = (
   cluster: Cluster,
   changes: readonly PlannedChange[],
 ): ReadonlySet<NodeName> => {
-  const mayEndDrain = changesOfKind(changes, 'start', 'undrain').filter(
+  const mayEndDrain = changesOfKind(changes, 'start').filter(
     ({ node }) => cluster.facts.leftDrained.get(node)?.length,
   );
-  const fronts = [
-    ...changesOfKind(changes, 'restart', 'stop', 'kill', 'reload', 'daemon-reload', 'drain'),
+  const balancers = [
+    ...changesOfKind(changes, 'restart', 'stop', 'kill', 'reload', 'daemon-reload', 'drain', 'undrain'),
     ...mayEndDrain,
   ]
     .flatMap(({ node, unit }) => instancesWithUnits(cluster, node, [unit]))
     .filter(({ service }) => membersOf(cluster, service).length > 1)
-    .flatMap((instance) => withLocalProxies(cluster, instance));
-  const balancers = fronts.length === 0 ? [] : possibleBalancers(cluster, fronts);
+    .flatMap((instance) => possibleBalancers(cluster, instance));
   const instances = [
     ...balancers.map(({ instance }) => instance),
     ...reloadedBalancers({ cluster, changes }),
@@ -90,19 +89,6 @@ const readingOf = ({ facts }: Cluster, { service, instance }: Balancer): Balance
 
 const poolsOf = (cluster: Cluster, balancer: Balancer): readonly Pool[] | undefined =>
   readingOf(cluster, balancer)?.pools;
-
-/** Returns a test of whether a server of the balancer is this instance. */
-const serverMatcher = (cluster: Cluster, balancer: Balancer, instance: InstanceState) => {
-  const { node } = instance;
-  const clusterNode = nodeByName(cluster.inventory, node);
-  const service = serviceByName(cluster.topology, instance.service);
-  const ports = (service ? portsOf(service) : []).map((port) => clusterNode?.ports.get(port) ?? port);
-  const addresses = [node, clusterNode?.address, ...(cluster.facts.processStats.get(node)?.addresses ?? [])];
-  const isOnNode = (host: string): boolean =>
-    isLoopbackAddress(host) ? node === balancer.instance.node : addresses.includes(host);
-  return (server: PoolServer): boolean =>
-    server.ports.some((port) => ports.includes(port)) && server.hosts.some(isOnNode);
-};
 
 const isDrainedOnStatsPage = (
   { facts }: Cluster,
@@ -147,7 +133,7 @@ const membershipsAt = (
   balancer: Balancer,
   front: InstanceState,
 ): readonly PoolMembership[] => {
-  const isFront = serverMatcher(cluster, balancer, front);
+  const isFront = serverMatcher(cluster, balancer.instance.node, front);
   return (poolsOf(cluster, balancer) ?? []).flatMap((pool) =>
     pool.servers.filter(isFront).map((server) => ({
       pool: `${balancerName(balancer)} (${pool.name})`,
@@ -165,7 +151,7 @@ const membershipsAt = (
 export const poolMemberships = (cluster: Cluster, instance: InstanceState): readonly PoolMembership[] => {
   if (cluster.facts.pools.size === 0) return [];
   const fronts = withLocalProxies(cluster, instance);
-  return possibleBalancers(cluster, fronts).flatMap((balancer) =>
+  return possibleBalancers(cluster, instance).flatMap((balancer) =>
     fronts.flatMap((front) => membershipsAt(cluster, balancer, front)),
   );
 };
@@ -180,7 +166,7 @@ export const unreadBalancer = (cluster: Cluster, instance: InstanceState): strin
     one.service.logsBackends
       ? loggedBackends(cluster, one.instance)?.length !== 0
       : cluster.facts.pools.has(one.instance.node);
-  const balancer = possibleBalancers(cluster, fronts).find(
+  const balancer = possibleBalancers(cluster, instance).find(
     (one) =>
       callsAcrossNodes(one.service, fronts) && poolsOf(cluster, one) === undefined && mayHaveLostServer(one),
   );
@@ -195,3 +181,21 @@ export const rejectingPool = (cluster: Cluster, instance: InstanceState): string
   instance.memberRole === undefined
     ? poolMemberships(cluster, instance).find(({ state }) => state === 'down')?.pool
     : undefined;
+
+/** nginx compares whole seconds, so it may leave a server out for up to one second more than `fail_timeout`. */
+const NGINX_ROUNDING_MS = 1000;
+
+/**
+ * Returns the pool that leaves the instance out for the longest time after a failure, with that time in ms; undefined
+ * if none does. nginx has no health check, and does not report which servers it leaves out.
+ */
+export const longestExclusion = (
+  cluster: Cluster,
+  instances: readonly InstanceState[],
+): { readonly pool: string; readonly ms: number } | undefined =>
+  instances
+    .flatMap((instance) => poolMemberships(cluster, instance))
+    .flatMap(({ pool, server: { failTimeoutMs, isDisabled } }) =>
+      failTimeoutMs === undefined || isDisabled ? [] : { pool, ms: failTimeoutMs + NGINX_ROUNDING_MS },
+    )
+    .toSorted((a, b) => b.ms - a.ms)[0];

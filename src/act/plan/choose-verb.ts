@@ -3,11 +3,11 @@
  * which starts a new run without waiting for it. A whole node gets a bring-up, which starts all that is down. Pure.
  */
 
+import { drainsInFrontOf } from '../../diagnose/signals/drains.ts';
 import type { ActionTarget, Verb } from '../../model/action.ts';
-import { targetName } from '../../model/actions/action-name.ts';
 import { rightsRefusals } from '../../model/actions/permissions.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import { subjectUnit } from '../../model/lookup.ts';
+import { instancesOfTarget, subjectUnit } from '../../model/lookup.ts';
 import {
   awaitsAutoRestart,
   hasFailed,
@@ -30,7 +30,7 @@ const BRING_UP: ChosenVerb = {
   verb: 'bring-up',
   why: 'it starts all that should run on the node, first-boot steps too',
 };
-const UNDRAIN: ChosenVerb = { verb: 'undrain', why: 'it runs, but an earlier action has left it drained' };
+const UNDRAIN: ChosenVerb = { verb: 'undrain', why: 'it runs, but is drained from its load balancer' };
 
 /** Returns the verb that suits the target better than the requested one, if there is one. */
 const betterVerb = (cluster: Cluster, requested: Verb, target: ActionTarget): ChosenVerb | undefined => {
@@ -38,9 +38,10 @@ const betterVerb = (cluster: Cluster, requested: Verb, target: ActionTarget): Ch
   const isJob = unit !== undefined && isTriggeredOneshot(unit);
   if (requested === 'restart') return target.kind === 'step' || isJob ? ONE_SHOT : undefined;
   if (requested !== 'start') return undefined;
-  const isDrained = cluster.facts.leftDrained
-    .get(target.node)
-    ?.some((server) => !server.isDeliberate && targetName(server.target) === targetName(target));
+  // A script that makes sure that a service runs must not end its operator's own drain, which would need no name.
+  const isDrained = instancesOfTarget(cluster, target)
+    .flatMap((instance) => drainsInFrontOf(cluster, instance))
+    .some(({ isDeliberate, by }) => !isDeliberate || by !== undefined);
   if (
     isDrained &&
     (target.kind === 'node' || isUp(unit)) &&

@@ -5,6 +5,7 @@
  */
 
 import { canTakeOver } from '../../diagnose/health/serving.ts';
+import { instancesBehind, vanishedDrains } from '../../diagnose/signals/drains.ts';
 import type { Plan } from '../../model/action.ts';
 import { targetPhrase } from '../../model/actions/action-name.ts';
 import { verbs } from '../../model/actions/verbs.ts';
@@ -13,14 +14,15 @@ import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import { haproxyDrainName } from '../../model/drain.ts';
 import type { Drain } from '../../model/drain-schema.ts';
 import { instanceSubject } from '../../model/finding.ts';
-import { instancesOn, isSshUp, membersOf, nodeByName } from '../../model/lookup.ts';
+import { isSshUp, membersOf, nodeByName } from '../../model/lookup.ts';
 import { maintenanceFor } from '../../model/maintenance-windows.ts';
 import { changedUnits, changesOfKind, interruptedUnits, startedUnits } from '../../model/planned-change.ts';
+import { withLocalProxies } from '../../model/pool-members.ts';
 import { serviceByName, serviceByUnit } from '../../model/topology/graph.ts';
 import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
 import type { Service } from '../../model/topology.ts';
 import { isUp, staysDown } from '../../model/unit-state.ts';
-import { type PoolMembership, poolMemberships, withLocalProxies } from './balancers.ts';
+import { balancerNodesFor, type PoolMembership, poolMemberships } from './balancers.ts';
 import type { ChangeSet } from './changes.ts';
 import type { ForecastScope } from './forecast.ts';
 
@@ -39,10 +41,13 @@ const alreadyOut = (name: string): string => `${name} is out of service already`
 
 const isUndrain = ({ changes }: DrainInput): boolean => changesOfKind(changes, 'undrain').length > 0;
 
+const recordOf = ({ cluster, node }: ChangeSet, name: string) =>
+  cluster.facts.leftDrained.get(node)?.find((one) => one.name === name);
+
 /** Whether an earlier action has left the server drained, and this one takes that drain over. */
 const wasLeftDrained = (input: DrainInput, name: string): boolean => {
-  const { cluster, node } = input;
-  const server = cluster.facts.leftDrained.get(node)?.find((one) => one.name === name);
+  const { cluster } = input;
+  const server = recordOf(input, name);
   if (server === undefined) return false;
   if (isDeliberate(input) || isUndrain(input)) return true;
   return !server.isDeliberate && cluster.atMs - server.sinceMs < ADOPTED_WITHIN_MS;
@@ -55,27 +60,38 @@ const isDrainedElsewhere = ({ running, node }: DrainInput, name: string): boolea
       phase !== 'done' && plan.target.node !== node && plan.drains?.some((drain) => drain.name === name),
   );
 
+/** Whether the action ends or keeps an earlier drain. An undrain ends any that HAProxy reports, whoever has set it. */
+const takesDrainOver = (
+  input: DrainInput,
+  { server: { live }, state }: PoolMembership,
+  name: string,
+): boolean =>
+  (isUndrain(input) && (live?.admin ?? state) === 'drained') ||
+  (wasLeftDrained(input, name) && live?.admin !== 'disabled');
+
 const haproxyDecision = (input: DrainInput, membership: PoolMembership, isInterrupted: boolean): Decision => {
   const { balancer, backend, server, state } = membership;
   const { node } = balancer.instance;
   const nameOf = ({ name }: PoolMembership['server']): string =>
     haproxyDrainName(backend.name, name, balancer.instance);
   const name = nameOf(server);
-  const isLeftOver = wasLeftDrained(input, name) && server.live?.admin !== 'disabled';
+  const isLeftOver = takesDrainOver(input, membership, name);
   const peers = backend.servers.filter((peer) => peer !== server);
   const isUsed = server.live ? isInService(server.live) : state !== 'drained' && state !== 'down';
   const needsDrain = (isDeliberate(input) || (isInterrupted && isUsed)) && peers.length > 0;
   const restartsBalancer =
     node === input.node && interruptedUnits(input.changes).includes(balancer.service.unit);
   if ((!needsDrain && !isLeftOver) || restartsBalancer) return undefined;
-  const { client, problem = 'it has no runtime API' } = membership.runtime ?? {};
+  const { client, hasOldWorker, problem = 'it has no runtime API' } = membership.runtime ?? {};
   if (client === undefined || server.live === undefined)
     return `${balancer.service.name} on ${node} cannot drain a server: ${client ? `it has not loaded ${server.name}` : problem}`;
   const drain = { kind: 'haproxy', name, node, client, backend: backend.name, server: server.name } as const;
   if (!needsDrain || (isLeftOver && server.live.admin === 'drained')) return { ...drain, isLeftOver: true };
   if (server.live.admin !== 'ready') return alreadyOut(name);
   const hasPeer = peers.some((peer) => isInService(peer.live) && !isDrainedElsewhere(input, nameOf(peer)));
-  return hasPeer ? drain : `${server.name} is the last server of ${membership.pool}`;
+  return hasPeer
+    ? { ...drain, ...(hasOldWorker && { hasOldWorker }) }
+    : `${server.name} is the last server of ${membership.pool}`;
 };
 
 const commandDrainName = ({ service, node }: InstanceState): string =>
@@ -150,9 +166,9 @@ const instancesWith = (cluster: Cluster, { node }: ChangeSet, changes: ChangeSet
 /** Returns the instances that get the requests of a server, and that are still stopped or crashing after the action. */
 const stoppedOnPath = ({ cluster, node, changes }: DrainInput, front: InstanceState) => {
   const started = instancesWithUnits(cluster, node, startedUnits(changes));
-  return instancesOn(cluster, node)
-    .filter((instance) => instance.unit && staysDown(instance.unit) && !started.includes(instance))
-    .filter((instance) => withLocalProxies(cluster, instance).includes(front));
+  return instancesBehind(cluster, front).filter(
+    (instance) => instance.unit && staysDown(instance.unit) && !started.includes(instance),
+  );
 };
 
 /**
@@ -198,13 +214,47 @@ export const drainsOf = (input: DrainInput): Pick<Plan, 'drains' | 'undrained'> 
   };
 };
 
-/** Warns of an undrain that puts a proxy back while a service behind it is stopped. */
+/** Warns of the end of a drain that this operator has not asked for, unless an action has merely left it behind. */
+const foreignDrainHazard = (changeSet: ChangeSet, { name }: Drain): string | [] => {
+  const record = recordOf(changeSet, name);
+  if (record !== undefined && !(record.isDeliberate && record.by !== undefined)) return [];
+  return `${record?.by ?? 'somebody else'} has drained ${name}, and may need it to stay out of service`;
+};
+
+/** Warns of an undrain that overrules somebody else, or puts a proxy back while a service behind it is stopped. */
 export const undrainHazards = (changeSet: ChangeSet): readonly string[] => {
   const input = { ...changeSet, running: [] };
-  return (isUndrain(input) ? serverDecisions(input) : [])
-    .flatMap(({ front, decision }) => (typeof decision === 'object' ? stoppedOnPath(input, front) : []))
-    .map(({ service, node }) => `${service} does not run on ${node}, so requests that need it will fail`);
+  return (isUndrain(input) ? serverDecisions(input) : []).flatMap(({ front, decision }) =>
+    typeof decision === 'object'
+      ? [
+          foreignDrainHazard(input, decision),
+          ...stoppedOnPath(input, front).map(
+            ({ service, node }) => `${service} does not run on ${node}, so requests that need it will fail`,
+          ),
+        ].flat()
+      : [],
+  );
 };
+
+/** Warns of a stop behind a server that the operator may still take for drained. */
+export const vanishedDrainHazards = (input: ChangeSet): readonly string[] => {
+  const { cluster, changes } = input;
+  const serverNames = instancesWith(cluster, input, changesOfKind(changes, 'stop', 'kill'))
+    .flatMap((instance) => poolMemberships(cluster, instance))
+    .map(({ backend, server, balancer }) => haproxyDrainName(backend.name, server.name, balancer.instance));
+  return vanishedDrains(cluster)
+    .filter(({ name }) => serverNames.includes(name))
+    .map(({ name }) => `${name} is no longer drained, so requests will fail`);
+};
+
+/** Whether each service that the plan changes works on another node, together with the proxies in front of it. */
+export const hasWorkingPeers = (cluster: Cluster, { target, changes }: Plan): boolean =>
+  instancesWithUnits(cluster, target.node, changedUnits(changes))
+    .map(({ service }) => membersOf(cluster, service).filter(({ node }) => node !== target.node))
+    .every(
+      (peers) =>
+        peers.length === 0 || peers.some((peer) => withLocalProxies(cluster, peer).every(canTakeOver)),
+    );
 
 /** Whether the name that confirms the plan is asked for an outage, and not for some other risk. */
 export const acceptsInterruption = ({ verb, risk }: Plan): boolean =>
@@ -215,17 +265,20 @@ export const acceptsInterruption = ({ verb, risk }: Plan): boolean =>
  * relies on it to work on the node.
  */
 export const balancerRefusals = (
-  { facts }: Cluster,
+  { cluster, changes }: ChangeSet,
   { verb, target }: Pick<Plan, 'verb' | 'target'>,
   { drains, undrained }: ReturnType<typeof drainsOf>,
 ): readonly string[] => {
   if (verb === 'drain' && undrained !== undefined) return undrained;
-  const recorded = facts.leftDrained.get(target.node) ?? [];
+  const recorded = cluster.facts.leftDrained.get(target.node) ?? [];
   const isKeptOut = ({ name, isLeftOver }: Drain) =>
     isLeftOver && recorded.some((server) => server.name === name && server.isDeliberate);
   if (verb === 'drain' && drains?.every(isKeptOut)) return drains.map(({ name }) => alreadyOut(name));
   if (!verbs[verb].actsOnBalancer || drains !== undefined) return [];
+  const unreadNode = [...balancerNodesFor(cluster, changes)].find((node) => !cluster.facts.pools.has(node));
+  if (unreadNode !== undefined && undrained === undefined)
+    return [`the load balancer on ${unreadNode} has not been read yet`];
   return verb === 'drain'
     ? [`no load balancer is known to share requests between ${targetPhrase(target)} and another server`]
-    : (undrained ?? [`no action is known to have left ${targetPhrase(target)} drained`]);
+    : (undrained ?? [`no load balancer is known to have ${targetPhrase(target)} drained`]);
 };

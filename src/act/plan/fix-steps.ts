@@ -137,6 +137,7 @@ export const stepsOmittedFromFix = (
   return plannedSteps(cluster).flatMap((step) => {
     const target = step.isRefused ? step.manualTarget : (step.action ?? step.retry)?.target;
     if (target === undefined || considered.has(step) || !isStepFor(causes, step)) return [];
+    if (step.action?.verb === 'undrain') return { target, why: 'only :undrain puts a drained server back' };
     return { target, why: step.isRefused ? step.why : 'a restart is not certain to help' };
   });
 };

@@ -29,7 +29,7 @@ import { isDownForGood, isUp } from '../../model/unit-state.ts';
 import { forgottenDrainHazards } from './balancer-reload.ts';
 import type { ChangeSet } from './changes.ts';
 import { managedHazards } from './cluster-manager-hazards.ts';
-import { drainsOf, undrainHazards } from './drains.ts';
+import { drainsOf, undrainHazards, vanishedDrainHazards } from './drains.ts';
 import { oneShotHazards } from './one-shots.ts';
 import { shutdownHazards } from './shutdown.ts';
 import { sideEffectsOf } from './side-effects.ts';
@@ -265,6 +265,7 @@ const HAZARD_FINDERS: readonly ((input: HazardInput) => readonly string[])[] = [
   changedFileHazards,
   forgottenDrainHazards,
   undrainHazards,
+  vanishedDrainHazards,
   lostInRebootHazards,
   nodeDownHazards,
   unknownChangeHazards,

@@ -11,11 +11,12 @@ import { instanceSubject } from '../../model/finding.ts';
 import type { InstanceId } from '../../model/inventory.ts';
 import { maintenanceFor } from '../../model/maintenance-windows.ts';
 import { type Safety, safe, unproved } from '../../model/planned-change.ts';
+import { withLocalProxies } from '../../model/pool-members.ts';
 import { portsOf, serviceByName } from '../../model/topology/graph.ts';
 import { hasUnit } from '../../model/topology/service-units.ts';
 import type { Service } from '../../model/topology.ts';
 import type { UnitTraffic } from '../../model/traffic.ts';
-import { type PoolMembership, poolMemberships, unreadBalancer, withLocalProxies } from './balancers.ts';
+import { type PoolMembership, poolMemberships, unreadBalancer } from './balancers.ts';
 import { isRecordedAsDrained } from './drains.ts';
 
 /** An instance that would be interrupted, and the other instances of its service that keep running. */

@@ -315,7 +315,7 @@ export const planAction = (request: PlanInput): Plan => {
     expectedMs,
     estimatedMs: estimateMs(cluster, { verb, target, ...affected, ...draining, expectedMs, isJob }),
     ...forecast, // quorum, users, changes
-    refusals: [...refusals, ...balancerRefusals(cluster, request, draining)],
+    refusals: [...refusals, ...balancerRefusals(changeSet, request, draining)],
     ...(configTests.length === 0 ? {} : { configTests }),
     ...draining, // drains, undrained
     ...(skips.length === 0 ? {} : { skips }),

@@ -129,7 +129,8 @@ export const actionsFor = (
   cluster: Cluster,
   { retry, action = retry, manualTarget, nodes }: NextStep,
 ): readonly ActionRequest[] => {
-  if (action !== undefined) return [action];
+  // Only a person can tell whether the reason for a drain still holds.
+  if (action !== undefined) return action.verb === 'undrain' ? [] : [action];
   if (manualTarget?.kind !== 'instance') return [];
   return nodes.flatMap((node) => {
     const rerun: ActionRequest = { verb: 'rerun', target: { ...manualTarget, node } };

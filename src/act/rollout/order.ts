@@ -5,6 +5,7 @@
  */
 
 import { canTakeOver } from '../../diagnose/health/serving.ts';
+import { drainsInFrontOf } from '../../diagnose/signals/drains.ts';
 import { loneLeader } from '../../diagnose/steps/alternatives.ts';
 import { isAwaitedLeader } from '../../diagnose/steps/promotion.ts';
 import type { ActionTarget, Plan } from '../../model/action.ts';
@@ -67,11 +68,13 @@ export const roleOf = (cluster: Cluster, { target, customCommand }: Step): StepR
 };
 
 const isHealthyTarget = (cluster: Cluster, target: ActionTarget): boolean =>
-  instancesOfTarget(cluster, target).every(canTakeOver);
+  instancesOfTarget(cluster, target).every(
+    (instance) => canTakeOver(instance) && drainsInFrontOf(cluster, instance).length === 0,
+  );
 
 /**
  * Sorts items by the present role of their targets. The last primary of a group that has none now comes first, because
- * its replicas may have older data. Within a role, faulty instances come before the healthy ones, which serve
+ * its replicas may have older data. Within a role, faulty and drained instances come before the healthy ones, which serve
  * meanwhile.
  */
 export const inRolloutOrder = <T>(

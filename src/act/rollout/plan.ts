@@ -16,6 +16,7 @@ import { staysDown } from '../../model/unit-state.ts';
 import { projectAfterStarts } from '../plan/hazards.ts';
 import { type PlanInput, planAction } from '../plan/plan.ts';
 import { roleLabel, rolloutName } from '../plan/rollout-text.ts';
+import { CANARY_CHOICES_MS, countCanaries } from './canary.ts';
 import { highestRisk, withRestoredVotes, withSharedRisk, worstQuorumForecasts } from './forecast.ts';
 import { inRolloutOrder, orderSummary, roleOf } from './order.ts';
 
@@ -179,6 +180,20 @@ const planBatches = (
   return batches;
 };
 
+/** Returns the canary's time and the duration that includes it; nothing if the rollout needs no canary. */
+const canaryFields = (
+  { cluster, canaryMs = CANARY_CHOICES_MS[0] }: RolloutInput,
+  batches: readonly (readonly PlannedStep[])[],
+  expectedMs: number,
+): Partial<Pick<RolloutPlan, 'canaryMs' | 'expectedMs'>> => {
+  const count = countCanaries(
+    cluster,
+    batches.map((batch) => batch.map(({ plan }) => plan)),
+  );
+  // 0 stands for an unknown duration.
+  return count === 0 ? {} : { canaryMs, expectedMs: expectedMs && expectedMs + count * canaryMs };
+};
+
 /**
  * Plans several targets. If `gated`, each batch waits until the previous one is healthy; otherwise all start at once.
  */
@@ -211,12 +226,14 @@ const planSteps = (input: RolloutInput, { gated }: Pick<RolloutPlan, 'gated'>): 
     (plan) => !leftOut.some(({ target }) => target === plan.target),
   );
   const batchSize = gated ? batch : Math.max(1, includedPlans.length);
-  const totals = totalsOf(planBatches(input, includedPlans, batchSize));
+  const batches = planBatches(input, includedPlans, batchSize);
+  const totals = totalsOf(batches);
   const plans = totals.steps.map((step) => step.plan);
   const leadingStep = totals.steps.find(({ role }) => role === 'leader');
   return {
     ...request,
     ...totals,
+    ...canaryFields(input, batches, totals.expectedMs),
     // The name of one node must not confirm a command that runs on many at once.
     ...(isAdHoc(input.customCommand) &&
       totals.confirmationText !== undefined &&

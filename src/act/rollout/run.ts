@@ -42,6 +42,7 @@ export const createRollouts = (options: RolloutsOptions) => {
       target: plan.name,
       targets: plan.steps.map((step) => targetName(step.plan.target)),
       batch: plan.batch,
+      ...(plan.canaryMs !== undefined && { canaryMs: plan.canaryMs }),
     });
     const refuse = (reason: string): Rollout =>
       scheduler.close({ state: 'stopped', message: `nothing ran: ${reason}` });
@@ -106,7 +107,7 @@ export const createRollouts = (options: RolloutsOptions) => {
     close: async () => {
       for (const [id, scheduler] of schedulers) {
         if (scheduler.current().pendingRequest !== 'abort') interruptedIds.add(id);
-        scheduler.steer('abort');
+        scheduler.steer('interrupt');
       }
       await Promise.all(pendingRuns);
     },

@@ -4,25 +4,26 @@
  * fix runs the steps that the cluster still needs, and continues after a failed step that interrupted no running unit.
  */
 
-import type { ActionTarget, Plan } from '../../model/action.ts';
+import type { Action, ActionTarget, Plan } from '../../model/action.ts';
 import { targetName } from '../../model/actions/action-name.ts';
-import { isAdHoc } from '../../model/actions/custom-command.ts';
 import { isGoodOutcome } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { Rollout, RolloutStep } from '../../model/rollout.ts';
 import { formatAge } from '../../model/text/durations.ts';
 import { awaitFacts, IDLE } from '../outcome/await-facts.ts';
+import { endOfRunText, type Run, runsOf } from '../outcome/last-look.ts';
 import { requestCostText } from '../outcome/request-cost.ts';
 import { awaitsRequests } from '../outcome/requests.ts';
 import { stopsNoRunningUnit } from '../plan/conflicts.ts';
 import { RECOVERING, stepLabel } from '../plan/rollout-text.ts';
 import type { ExecuteOptions, Runner } from '../run/run.ts';
 import type { RunnerOptions } from '../run/runner-options.ts';
-import { dueFixStep, fixBaseline, hasOutageEnded, isRecovering } from './fix.ts';
+import { isCanaryBatch } from './canary.ts';
+import { dueFixStep, fixBaseline, fixStepObstacle, hasOutageEnded, isRecovering } from './fix.ts';
 import { type Baseline, baselineOf, unrepairedObjection, whyGateIsClosed } from './health-gate.ts';
 import { inRolloutOrder, roleOf } from './order.ts';
-import { doneSummary, notFixedText, skippedStepsText, stoppedSummary } from './summary.ts';
+import { doneSummary, failedSummary, notFixedText, skippedStepsText, stoppedSummary } from './summary.ts';
 
 /** After its last step, a fix waits this long for the health checks to follow, unless it sees something recover. */
 const SETTLE_MS = 15_000;
@@ -85,6 +86,26 @@ const dueSteps = (
     .filter(({ target }) => running.every((step) => step.plan.target.node !== target.node));
 };
 
+/** Whether the batch of the step with this number, counted from 1, is a canary. The order may have changed by now. */
+const isCanary = (cluster: Cluster, { plan, steps }: Rollout, stepNumber: number): boolean => {
+  const plans = steps.map((step) => step.plan);
+  const start = Math.floor((stepNumber - 1) / plan.batch) * plan.batch;
+  const end = start + plan.batch;
+  const position = {
+    earlier: plans.slice(0, start),
+    batch: plans.slice(start, end),
+    later: plans.slice(end),
+  };
+  return isCanaryBatch(cluster, position);
+};
+
+/** A step that has succeeded, with the runs that must continue until the rollout ends. */
+type ProvedStep = { readonly plan: Plan; readonly action: Action; readonly runs: readonly Run[] };
+
+/** Whether `later` leaves the runs of `earlier` alone. A client may crash when another service restarts. */
+const isIndependentOf = ({ target: earlier }: Plan, { target: later }: Plan): boolean =>
+  earlier.kind === 'instance' && later.kind === 'instance' && earlier.service === later.service;
+
 /** Whether a requested pause applies. After the last step of an ordinary rollout there is nothing to pause. */
 const mustPause = (rollout: Rollout): boolean =>
   rollout.pendingRequest === 'pause' && (rollout.plan.verb === 'fix' || rollout.steps.some(isWaiting));
@@ -96,14 +117,15 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
   const { clock } = options;
   const { plan } = initial;
   const isFix = plan.verb === 'fix';
-  const failedNodeText = isAdHoc(plan.customCommand) ? 'ended with errors' : 'stopped after a failure';
-  const rolloutStartMs = clock.monotonic();
   const clusterBefore = options.cluster();
   let rollout = initial;
   /** Aborted when a step ends or the operator intervenes, so that the current wait starts over. */
   let interruption = new AbortController();
   /** Aborted with the rollout, which then does not wait for the end of a timer's job or of a fix's start. */
   const rolloutAbort = new AbortController();
+  /** Aborted when the operator ends the rollout, so that no step is left for a canary to protect. */
+  const canaryAbort = new AbortController();
+  let provedSteps: readonly ProvedStep[] = [];
   /** When each step of a fix that stops no running unit began, by the name of its target. */
   const startTimesMs = new Map<string, number>();
   const mayAwaitLaterStep = ({ target }: Plan): boolean =>
@@ -139,12 +161,12 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
   };
   const stoppedEnding = (reason: string): Ending => ({
     state: 'stopped',
-    message: stoppedSummary(reason, rollout, options.cluster()),
+    message: stoppedSummary(reason, rollout),
   });
 
   const doneEnding = (): Ending => ({
     state: 'done',
-    message: withRequestCost(doneSummary(rollout, options.cluster(), clock.monotonic() - rolloutStartMs)),
+    message: withRequestCost(doneSummary(rollout, options.cluster())),
   });
 
   /** Marks the step as running, and moves it ahead of the waiting ones. Returns its number, counted from 1. */
@@ -173,6 +195,10 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
     ...request,
     awaitsJobEnd: step.isJob && plan.gated && !isFix ? rolloutAbort.signal : undefined,
     signal: isNonDisruptiveFix ? rolloutAbort.signal : undefined,
+    canary:
+      plan.canaryMs && isCanary(options.cluster(), rollout, stepNumber)
+        ? { ms: plan.canaryMs, signal: canaryAbort.signal }
+        : undefined,
     // Missing readings were accepted for the moment of the confirmation, and not for a later interruption.
     uncheckedNodes: isNonDisruptiveFix || stepNumber <= plan.batch ? request.uncheckedNodes : undefined,
   });
@@ -185,11 +211,14 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
     const part = { rollout: rollout.id, step: stepNumber, of: rollout.steps.length };
     if (isNonDisruptiveFix) startTimesMs.set(targetName(step.target), clock.activeMs());
     const stepRequest = requestFor(step, stepNumber, isNonDisruptiveFix);
+    provedSteps = provedSteps.filter((proved) => isIndependentOf(proved.plan, step));
     const action = await options.runner.execute(step, { ...stepRequest, part });
     lastEndMs = clock.now();
     servesSinceMs = Math.max(servesSinceMs, action.servesSinceMs ?? lastEndMs);
     if (isGoodOutcome(action.outcome)) {
       succeededTargets = [...succeededTargets, step.target];
+      const runs = isFix ? [] : runsOf(options.cluster(), step, action.startedAtMs);
+      provedSteps = [...provedSteps, { plan: step, action, runs }];
       baseline = baselineOf(options.cluster(), baseline, succeededTargets);
     } else if (!plan.gated && !isFix && action.outcome !== 'cancelled') {
       // Without gates, the steps on other nodes do not depend on this one.
@@ -203,6 +232,21 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
     }
     interruption.abort();
     updateStep(step, { state: 'ended', action });
+  };
+
+  /** Withdraws the success of a step whose service has ended since, even if systemd has started it again. */
+  const noteRelapse = (cluster: Cluster): void => {
+    for (const proved of provedSteps) {
+      const [text] = proved.runs.flatMap((run) => endOfRunText(cluster, run) ?? []);
+      if (text === undefined) continue;
+      provedSteps = provedSteps.filter((other) => other !== proved);
+      if (plan.gated) hasFatalFailure = true;
+      else hasFailedNode = true;
+      const message = `it was healthy, but ${text}`;
+      updateStep(proved.plan, {
+        action: { ...proved.action, outcome: 'not-healthy', message, storedMessage: undefined },
+      });
+    }
   };
 
   const touchedNodes = (): ReadonlySet<NodeName> =>
@@ -264,14 +308,21 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
     return hasTimedOut ? stoppedEnding(`stopped after ${formatAge(plan.gateMs)} of ${objection}`) : undefined;
   };
 
-  const earlyEnding = (): Ending => stoppedEnding(hasFatalFailure ? 'stopped after a failure' : 'aborted');
+  const failedEnding = (): Ending => ({ state: 'stopped', message: failedSummary(rollout) });
 
-  const endingAfterLastStep = (): Ending => (hasFailedNode ? stoppedEnding(failedNodeText) : doneEnding());
+  const earlyEnding = (): Ending => {
+    const hasAbandonedStep = rollout.steps.some(({ action }) => action?.outcome === 'cancelled');
+    if (hasFatalFailure || hasAbandonedStep) return failedEnding();
+    return stoppedEnding(canaryAbort.signal.aborted ? 'aborted' : 'interrupted');
+  };
+
+  const endingAfterLastStep = (): Ending => (hasFailedNode ? failedEnding() : doneEnding());
 
   /** Decides what happens next. Only polls from the wall time `sinceMs` on can open the gate. */
   const decide = (sinceMs: number, wait: WaitTimes): Decision => {
     const cluster = options.cluster();
     const nowMs = clock.activeMs();
+    noteRelapse(cluster);
     const isPaused = mustPause(rollout);
     const mustStop = rollout.pendingRequest === 'abort' || hasFatalFailure;
     const duePlans = isPaused || mustStop ? [] : dueSteps(cluster, rollout, mayAwaitLaterStep);
@@ -298,9 +349,11 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
 
   /** Ends the rollout. Steps that have not begun are marked as skipped. */
   const close = (ending: Ending): Rollout => {
-    const steps = rollout.steps.map(
-      (step): RolloutStep => (isWaiting(step) ? { ...step, state: 'skipped' } : step),
-    );
+    const steps = rollout.steps.map((step): RolloutStep => {
+      if (!isWaiting(step)) return step;
+      const skipReason = isFix ? fixStepObstacle(options.cluster(), step.plan) : undefined;
+      return { ...step, state: 'skipped', ...(skipReason !== undefined && { skipReason }) };
+    });
     updateRollout({ ...ending, steps, pendingRequest: undefined, endedAtMs: clock.now() });
     return rollout;
   };
@@ -308,9 +361,14 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
   return {
     current: (): Rollout => rollout,
     close,
-    /** Passes on a request of the operator. A pause or an abort still waits for the steps that interrupt a unit. */
-    steer: (command: 'pause' | 'resume' | 'abort'): void => {
+    /**
+     * Passes on a request. A pause or an abort still waits for the steps that interrupt a unit. `interrupt` is an abort
+     * that lets a canary finish, because a later console may continue the rollout.
+     */
+    steer: (request: 'pause' | 'resume' | 'abort' | 'interrupt'): void => {
       if (rollout.endedAtMs !== undefined || rollout.pendingRequest === 'abort') return;
+      if (request === 'abort') canaryAbort.abort();
+      const command = request === 'interrupt' ? 'abort' : request;
       interruption.abort();
       if (command !== 'resume') updateRollout({ pendingRequest: command });
       else if (rollout.pendingRequest === 'pause')

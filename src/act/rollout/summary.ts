@@ -1,84 +1,89 @@
-/** Writes the sentence with which a rollout ends: how far it came, which steps failed, and which did not run. Pure. */
+/**
+ * Writes the result with which a rollout ends, in at most two statements about the present. Its steps are on the details
+ * page. Pure.
+ */
 
 import { causeText } from '../../diagnose/reasons/cause-text.ts';
-import { targetName } from '../../model/actions/action-name.ts';
-import { isAdHoc } from '../../model/actions/custom-command.ts';
-import { isGoodOutcome } from '../../model/actions/verbs.ts';
+import type { Action } from '../../model/action.ts';
+import { isGoodOutcome, verbs } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import type { Rollout, RolloutStep } from '../../model/rollout.ts';
-import { formatTook } from '../../model/text/durations.ts';
-import { plural, shortList } from '../../model/text/phrases.ts';
+import type { Rollout, RolloutPlan, RolloutStep } from '../../model/rollout.ts';
+import { plural, sentenceList, shortList } from '../../model/text/phrases.ts';
 import { worsenedRequestsText } from '../outcome/requests.ts';
-import { roleLabel, stepLabel } from '../plan/rollout-text.ts';
+import { stepLabel } from '../plan/rollout-text.ts';
 import { fixStepObstacle, ignoredCauses } from './fix.ts';
 
-const MAX_LISTED_NAMES = 4;
+const MAX_LISTED_NAMES = 3;
 
-/** Returns "done node01, node02" for the label "done"; nothing if there are no names. */
-const labelledList = (label: string, names: readonly string[]): readonly string[] =>
-  names.length === 0
-    ? []
-    : [`${label} ${names.length > MAX_LISTED_NAMES ? shortList(names, MAX_LISTED_NAMES) : names.join(', ')}`];
-
-/** Names a step, with the reason why a fix does not run it now, or else with its role if it is a leader. */
-const stepName = ({ plan }: Rollout, step: RolloutStep, cluster: Cluster): string => {
-  const skipReason =
-    plan.verb === 'fix' && step.state === 'waiting' ? fixStepObstacle(cluster, step.plan) : undefined;
-  const isLeader = step.role === 'leader' && !isAdHoc(plan.customCommand);
-  const note = skipReason ?? (isLeader ? roleLabel(cluster.topology, step) : undefined);
-  return `${stepLabel(plan, step.plan.target)}${note === undefined ? '' : ` (${note})`}`;
+/** Returns "node01 and node02 are healthy" for the verbs "is" and "are"; nothing if there are no steps. */
+const statement = (
+  plan: RolloutPlan,
+  steps: readonly RolloutStep[],
+  [singular, pluralVerb]: readonly [string, string],
+  predicate: string,
+): readonly string[] => {
+  const names = steps.map((step) => stepLabel(plan, step.plan.target));
+  const subject = names.length > MAX_LISTED_NAMES ? plural(names.length, 'target') : sentenceList(names);
+  return steps.length === 0 ? [] : [`${subject} ${names.length === 1 ? singular : pluralVerb} ${predicate}`];
 };
 
-const doneSteps = ({ steps }: Rollout): readonly RolloutStep[] =>
-  steps.filter(({ action }) => isGoodOutcome(action?.outcome));
+const IS = ['is', 'are'] as const;
 
-/** Lists the results of failed steps before those of unverified ones, and counts the results that do not fit. */
-const unsuccessfulResults = ({ plan, steps }: Rollout): readonly string[] => {
-  const results = steps
-    .flatMap(({ action }) => (action === undefined || action.outcome === 'succeeded' ? [] : action))
-    .toSorted((a, b) => Number(isGoodOutcome(a.outcome)) - Number(isGoodOutcome(b.outcome)))
-    .map((action) => `${stepLabel(plan, action.plan.target)}: ${action.storedMessage ?? action.message}`);
-  const omittedCount = results.length - MAX_LISTED_NAMES;
-  return omittedCount > 0
-    ? [...results.slice(0, MAX_LISTED_NAMES), `${plural(omittedCount, 'more result')} not shown`]
-    : results;
+/** Returns "node03 was not touched". The steps of a fix are no places, so its details page lists them. */
+const untouchedStatement = ({ plan, steps }: Rollout): readonly string[] => {
+  const unstarted = steps.filter(({ state }) => state === 'waiting' || state === 'skipped');
+  return plan.verb === 'fix' ? [] : statement(plan, unstarted, ['was', 'were'], 'not touched');
 };
 
-/** Lists the steps that failed or could not be verified, those that did not begin, and those that a fix left out. */
-const shortfalls = (rollout: Rollout, cluster: Cluster): readonly string[] => {
+/** Returns "aborted; node03 was not touched" for the reason "aborted". */
+export const stoppedSummary = (reason: string, rollout: Rollout): string =>
+  [reason, ...untouchedStatement(rollout)].join('; ');
+
+const resultText = (plan: RolloutPlan, action: Action): string =>
+  `${stepLabel(plan, action.plan.target)}: ${action.storedMessage ?? action.message}`;
+
+/** Returns the result of the first step that has failed, and then counts the other failures or names what is left. */
+export const failedSummary = (rollout: Rollout): string => {
   const { plan, steps } = rollout;
-  const unstartedNames = steps
-    .filter(({ state }) => state === 'waiting' || state === 'skipped')
-    .map((step) => stepName(rollout, step, cluster));
-  const leftOut =
-    plan.verb === 'fix' ? plan.leftOut.map(({ target, why }) => `${targetName(target)} (${why})`) : [];
-  return [
-    ...unsuccessfulResults(rollout),
-    ...labelledList('not started', unstartedNames),
-    ...labelledList('left out', leftOut),
-  ];
+  const [first, ...others] = steps.flatMap(({ action }) =>
+    action === undefined || isGoodOutcome(action.outcome) ? [] : action,
+  );
+  const failure = first === undefined ? 'a step has failed' : resultText(plan, first);
+  return others.length > 0
+    ? `${failure}; ${plural(others.length, 'other step')} did not succeed either`
+    : stoppedSummary(failure, rollout);
 };
 
-/** Returns "aborted; done node02; not started node03" for the reason "aborted". */
-export const stoppedSummary = (reason: string, rollout: Rollout, cluster: Cluster): string => {
-  const names = doneSteps(rollout).map((step) => stepName(rollout, step, cluster));
-  // The result of a failed step says more than "none done", and must fit in the result bar.
-  const isUntouched = names.length === 0 && unsuccessfulResults(rollout).length === 0;
-  const doneTexts = isUntouched ? ['none done'] : labelledList('done', names);
-  return [reason, ...doneTexts, ...shortfalls(rollout, cluster)].join('; ');
+/** The state that a successful step has verified. */
+const verifiedState = ({ verb, steps }: RolloutPlan): string => {
+  if (verb === 'stop') return 'stopped';
+  const runsServices = steps.every(({ plan }) => !plan.isJob && plan.target.kind !== 'step');
+  return verb !== 'fix' && runsServices && (verbs[verb].needsHealth || verb === 'reload')
+    ? 'healthy'
+    : 'done';
 };
 
-/** Returns "3 of 3 done in 0:40", or "2 steps done in 0:40; nothing is down" for a fix. */
-export const doneSummary = (rollout: Rollout, cluster: Cluster, tookMs: number): string => {
-  const { length: doneCount } = doneSteps(rollout);
-  const durationText = `done in ${formatTook(tookMs)}`;
-  const remaining = ignoredCauses(cluster, rollout.plan.ignoredSubjects).map(({ where }) => where);
-  const [stateText = 'nothing is down'] = labelledList('left alone:', remaining);
-  const result =
-    rollout.plan.verb === 'fix'
-      ? `${plural(doneCount, 'step')} ${durationText}; ${stateText}`
-      : `${doneCount} of ${rollout.steps.length} ${durationText}`;
-  return [result, ...shortfalls(rollout, cluster)].join('; ');
+/** A step whose effect is in doubt is named, although the outage is over. */
+const fixedSummary = ({ plan, steps }: Rollout, cluster: Cluster): string => {
+  const remaining = ignoredCauses(cluster, plan.ignoredSubjects).map(({ where }) => where);
+  const state =
+    remaining.length === 0
+      ? 'nothing is down'
+      : `the outage is over; left alone: ${shortList(remaining, MAX_LISTED_NAMES)}`;
+  const doubtful = steps.find(({ action }) => action?.outcome === 'unverified')?.action;
+  return doubtful === undefined ? state : `${state}; ${resultText(plan, doubtful)}`;
+};
+
+/** Returns "node01 and node02 are healthy", or "nothing is down" for a fix. */
+export const doneSummary = (rollout: Rollout, cluster: Cluster): string => {
+  const { plan, steps } = rollout;
+  if (plan.verb === 'fix') return fixedSummary(rollout, cluster);
+  const unverified = steps.filter(({ action }) => action?.outcome === 'unverified');
+  const [result = ''] =
+    unverified.length > 0
+      ? statement(plan, unverified, IS, 'done, but nothing shows the effect')
+      : statement(plan, steps, IS, verifiedState(plan));
+  return result;
 };
 
 /** Returns "not fixed: chainfire on node02, failed, exit 3". */
@@ -94,7 +99,9 @@ export const skippedStepsText = (
   earlier: readonly RolloutStep[],
   cluster: Cluster,
 ): string => {
-  const blockedSteps = earlier.filter((step) => fixStepObstacle(cluster, step.plan) !== undefined);
-  const names = blockedSteps.map((step) => stepName(rollout, step, cluster));
-  return labelledList('skipped', names).join();
+  const names = earlier.flatMap(({ plan }) => {
+    const reason = fixStepObstacle(cluster, plan);
+    return reason === undefined ? [] : `${stepLabel(rollout.plan, plan.target)} (${reason})`;
+  });
+  return names.length === 0 ? '' : `skipped ${shortList(names, MAX_LISTED_NAMES)}`;
 };

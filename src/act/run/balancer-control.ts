@@ -8,7 +8,7 @@ import { formatAge } from '../../model/text/durations.ts';
 import { plural } from '../../model/text/phrases.ts';
 import { sanitiseMessage } from '../../model/text/sanitise.ts';
 import { type NodeShell, shellOn } from '../../observe/collect/shell.ts';
-import { queryServers } from '../../observe/servers/haproxy-runtime.ts';
+import { hasOldWorker, queryServers } from '../../observe/servers/haproxy-runtime.ts';
 import type { RunnerOptions } from './runner-options.ts';
 
 const POLL_MS = 500;
@@ -48,6 +48,14 @@ const readServer = async (shell: NodeShell, drain: HaproxyDrain, state?: 'drain'
 const UNREADABLE = 'HAProxy does not report its state';
 const LAST_SERVER = { problem: 'no other server is in service', isLastServer: true } as const;
 
+type Server = NonNullable<Awaited<ReturnType<typeof readServer>>>;
+
+/** Says what the drained server still waits for; undefined if nothing is known to be open on it. */
+const openWork = async (shell: NodeShell, drain: HaproxyDrain, { sessions, isHttp }: Server) => {
+  if (sessions > 0) return plural(sessions, isHttp ? 'open request' : 'open connection');
+  return (await hasOldWorker(shell, drain.client)) ? "the work of HAProxy's old worker" : undefined;
+};
+
 const drainInHaproxy = async (
   { clock, signal, onProgress }: ControlContext,
   shell: NodeShell,
@@ -55,13 +63,16 @@ const drainInHaproxy = async (
 ): Promise<ControlResult> => {
   const before = await readServer(shell, drain);
   if (before === undefined) return { isDrained: false, problem: UNREADABLE };
-  if (before.admin !== 'ready') return { isDrained: false, note: `somebody else has disabled ${drain.name}` };
+  // A drain that is only inherited through `track` may be that of another server of this action.
+  if (before.admin === 'disabled' || before.hasOwnDrain)
+    return { isDrained: false, note: `somebody else has disabled ${drain.name}` };
   if (!before.hasPeer) return { isDrained: false, ...LAST_SERVER };
   const waitMs = before.isHttp ? DRAIN_WAIT_MS : TCP_WAIT_MS;
   const deadlineMs = clock.activeMs() + waitMs;
   let server = await readServer(shell, drain, 'drain');
-  while (server?.admin === 'drained' && server.hasPeer && server.sessions > 0 && !signal.aborted) {
-    const open = plural(server.sessions, before.isHttp ? 'open request' : 'open connection');
+  while (server?.admin === 'drained' && server.hasPeer && !signal.aborted) {
+    const open = await openWork(shell, drain, server);
+    if (open === undefined) break;
     if (clock.activeMs() >= deadlineMs)
       return { isDrained: true, note: `${open} did not end within ${formatAge(waitMs)}` };
     onProgress(`draining, waiting for ${open}`);
@@ -99,8 +110,8 @@ const restoreInHaproxy = async (
   }
   if (server?.admin === 'disabled')
     return { isDrained: false, note: `somebody else has disabled ${drain.name}, so it stays out of service` };
-  if (server?.admin === 'drained') server = await readServer(shell, drain, 'ready');
-  return server?.admin === 'ready' ? { isDrained: false } : { isDrained: true, problem: UNREADABLE };
+  if (server?.hasOwnDrain) server = await readServer(shell, drain, 'ready');
+  return server && !server.hasOwnDrain ? { isDrained: false } : { isDrained: true, problem: UNREADABLE };
 };
 
 /** Resolves with the exit code, if there is one, and with a description of a failure. */
@@ -146,4 +157,19 @@ export const restoreServer = async (
   if (drain.kind === 'haproxy') return restoreInHaproxy(context, shell, drain, awaitsCheck);
   const { problem } = await runCommand(shell, drain.undo);
   return { isDrained: problem !== undefined, problem };
+};
+
+/**
+ * Takes a server out at once, because it has failed after its return. HAProxy's last server stays in service. Never
+ * rejects.
+ */
+export const withdrawServer = async (context: ControlContext, drain: Drain): Promise<ControlResult> => {
+  const shell = shellFor(context, drain);
+  if (shell === undefined || drain.kind === 'commands') return drainServer(context, drain);
+  const before = await readServer(shell, drain);
+  if (before === undefined) return { isDrained: false, problem: UNREADABLE };
+  if (before.admin === 'disabled' || before.hasOwnDrain) return { isDrained: false };
+  if (!before.hasPeer) return { isDrained: false, ...LAST_SERVER };
+  const server = await readServer(shell, drain, 'drain');
+  return server ? { isDrained: server.hasOwnDrain } : { isDrained: true, problem: UNREADABLE };
 };

@@ -1,6 +1,7 @@
 /**
  * Drains the servers of one action before its command, and puts them back when their services work again. A server
- * whose service does not come back stays drained, and the audit log says so.
+ * whose service does not come back stays drained, one whose service fails after its return is drained again, and the
+ * audit log says so.
  */
 
 import type { Plan } from '../../model/action.ts';
@@ -10,14 +11,21 @@ import { sentenceList } from '../../model/text/phrases.ts';
 import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
 import { isRunning, unitIn } from '../../model/unit-state.ts';
 import { awaitFacts } from '../outcome/await-facts.ts';
-import type { ActionEnd } from '../outcome/goal.ts';
+import { type ActionEnd, withNotes } from '../outcome/goal.ts';
 import { healthStatus } from '../outcome/unit-status.ts';
-import { acceptsInterruption } from '../plan/drains.ts';
-import { type ControlContext, type ControlResult, drainServer, restoreServer } from './balancer-control.ts';
+import { acceptsInterruption, hasWorkingPeers } from '../plan/drains.ts';
+import {
+  type ControlContext,
+  type ControlResult,
+  drainServer,
+  restoreServer,
+  withdrawServer,
+} from './balancer-control.ts';
 import type { RunnerOptions } from './runner-options.ts';
 
 /** After a failure, the services get this long to show that they work all the same, ms. */
 const RECHECK_MS = 5000;
+const NO_PEER = { problem: 'no other instance is known to work' };
 
 /** Resolves with whether new polls show the plan's services working, as they do after a refusal by sudo. */
 const worksAfterFailure = async (
@@ -56,7 +64,10 @@ export const createDrainer = (
   const { drains = [] } = plan;
   const context = { connections: options.connections, clock: options.clock, signal, onProgress };
   const drained = new Set(drains.filter(wasDrainedBefore));
+  const restored = new Set<Drain>();
   const notes: string[] = [];
+  /** Clauses about the present state of the servers, which belong in the result itself. */
+  const remarks: string[] = [];
 
   const record = (drain: Drain, result: ControlResult): ControlResult => {
     if (result.isDrained || drain.isRepeated) drained.add(drain);
@@ -97,13 +108,24 @@ export const createDrainer = (
     if (!hasSucceeded && !(isOver && (await worksAfterFailure(options, plan, signal)))) return end;
     const problems: string[] = [];
     for (const drain of [...drained]) {
-      const { problem, note } = record(drain, await restoreServer(context, drain, hasSucceeded));
+      const { note, ...result } = await restoreServer(context, drain, hasSucceeded);
+      const { problem } = record(drain, result);
       if (problem !== undefined) problems.push(`${drain.name} is not back in service: ${problem}`);
-      else if (drain.isLeftOver && note === undefined) notes.push(`${drain.name} is back in service`);
+      else if (note !== undefined) remarks.push(note);
+      else restored.add(drain);
     }
     return hasSucceeded && problems.length > 0
       ? { ...end, outcome: 'not-healthy', message: `${end.message}, but ${sentenceList(problems)}` }
       : { ...end, servesSinceMs: options.clock.now() };
+  };
+
+  /** Takes the restored servers out again after their verification has failed, unless no peer works. */
+  const withdrawAll = async (): Promise<void> => {
+    const mayWithdraw = hasWorkingPeers(options.cluster(), plan);
+    for (const drain of [...restored]) {
+      const { problem } = mayWithdraw ? record(drain, await withdrawServer(context, drain)) : NO_PEER;
+      if (problem !== undefined) remarks.push(`${drain.name} could not be drained again: ${problem}`);
+    }
   };
 
   /** Adds to the action's result what has happened to its servers. */
@@ -111,14 +133,23 @@ export const createDrainer = (
     const names = [...drained].map(({ name }) => name);
     // A drain that has failed has not confirmed what an earlier one did.
     const drainLabel = isGoodOutcome(end.outcome) ? 'drained' : 'recorded as drained, but not confirmed';
-    const label = plan.verb === 'drain' ? drainLabel : 'still drained';
-    const remarks = names.length === 0 ? notes : [...notes, `${label}: ${sentenceList(names)}`];
+    const leftLabel = restored.isDisjointFrom(drained) ? 'still drained' : 'drained again';
+    const label = plan.verb === 'drain' ? drainLabel : leftLabel;
+    const returnedNames = [...restored]
+      .filter((one) => one.isLeftOver && !drained.has(one))
+      .map(({ name }) => name);
+    const clauses = [
+      end.message,
+      ...remarks,
+      ...returnedNames.map((name) => `${name} is back in service`),
+      ...(names.length === 0 ? [] : [`${label}: ${sentenceList(names)}`]),
+    ];
     return {
-      ...end,
-      message: [end.message, ...remarks].join('; '),
+      ...withNotes(end, ...notes),
+      message: clauses.join('; '),
       ...(names.length > 0 && { leftDrained: names }),
     };
   };
 
-  return { drainAll, undo, restoreAll, describe };
+  return { drainAll, undo, restoreAll, withdrawAll, describe };
 };

@@ -1,17 +1,21 @@
 /**
  * Performs an action that has passed its checks and is in the audit log: drains its servers, sends its commands, waits
- * for the verb's goal, puts the servers back, looks for regressions, and counts the requests that have failed.
+ * for the verb's goal, puts the servers back, looks for regressions, and looks at the services once more. Servers whose
+ * services fail that verification are taken out again.
  */
 
 import type { Action, Plan } from '../../model/action.ts';
 import { isGoodOutcome, isNonBlockingVerb } from '../../model/actions/verbs.ts';
+import type { Cluster } from '../../model/cluster.ts';
 import type { SshConnection } from '../../observe/ssh/types.ts';
-import type { ActionEnd } from '../outcome/goal.ts';
+import { type ActionEnd, withNotes } from '../outcome/goal.ts';
 import { createGroupVerifier } from '../outcome/groups.ts';
+import { beginLastLook, type Canary, lostPeerText } from '../outcome/last-look.ts';
 import type { Comparison } from '../outcome/regression.ts';
 import { requestCostText } from '../outcome/request-cost.ts';
-import { awaitAccessLogs } from '../outcome/requests.ts';
+import { awaitAccessLogs, requestFailuresByService } from '../outcome/requests.ts';
 import { trackAction } from '../outcome/track.ts';
+import { stopsNoRunningUnit } from '../plan/conflicts.ts';
 import type { AdHocOptions } from './ad-hoc.ts';
 import { createDrainer, type Drainer } from './drain.ts';
 import type { RunnerOptions } from './runner-options.ts';
@@ -27,6 +31,8 @@ type PerformRequest = AdHocOptions & {
   readonly input: string | undefined;
   /** If set, the job of a timer is watched until it ends, or until this signal aborts. */
   readonly awaitsJobEnd?: AbortSignal | undefined;
+  /** Set if the action is the first step of a rollout that could spread a bad version. */
+  readonly canary?: Canary | undefined;
   readonly comparisons: readonly (Comparison | undefined)[];
   /** Polls the cluster, and resolves with the objections to the plan. */
   readonly checkAgain: () => Promise<readonly string[]>;
@@ -89,11 +95,36 @@ const withDaemonReloadError = (end: ActionEnd, error: string | undefined): Actio
         message: `${end.message}; the old unit file was used, because daemon-reload failed with ${error}`,
       };
 
-/** Sends the commands, waits for the verb's goal, and then lets the comparisons look for regressions. */
+/** Looks for regressions of services that get requests again, and takes their servers out if there is one. */
+const verifyInService = async (
+  { options, plan, signal, input, comparisons, drainer }: Performance,
+  success: ActionEnd,
+  lookOnceMore: (end: ActionEnd) => Promise<ActionEnd>,
+  onProgress: (message: string) => void,
+): Promise<ActionEnd> => {
+  const restoredAtMs = options.clock.now();
+  // The next step of a rollout would otherwise be judged by facts that still show this drain.
+  if (plan.drains !== undefined) await options.readBalancers?.(plan, input);
+  let end = success;
+  for (const compare of comparisons) {
+    if (compare !== undefined && isGoodOutcome(end.outcome)) end = await compare(end, onProgress);
+  }
+  // The comparisons of a restart or a reload have waited for the logs already.
+  if (plan.customCommand?.reboots && isGoodOutcome(end.outcome))
+    await awaitAccessLogs(options, restoredAtMs, signal, onProgress);
+  end = await lookOnceMore(end);
+  if (end.outcome === 'not-healthy' || end.outcome === 'failed') await drainer.withdrawAll();
+  return end;
+};
+
+/** Sends the commands, waits for the verb's goal, and verifies the result. */
 const sendAndVerify = async (performance: Performance): Promise<ActionEnd> => {
   const { options, plan, signal, awaitsJobEnd, drainer, onChange } = performance;
   const { clock } = options;
-  const snapshotBefore = options.cluster().facts.units.get(plan.target.node);
+  const before = options.cluster();
+  const snapshotBefore = before.facts.units.get(plan.target.node);
+  // While a stopped service comes back, the failures of its outage may change their form.
+  const comparesRequests = plan.verb === 'reload' || !stopsNoRunningUnit(before, plan);
   const verifyGroups = createGroupVerifier(options, plan, signal);
   const { result, sentAt } = await send(performance);
   if ('outcome' in result) return drainer.restoreAll(withDaemonReloadError(result, result.daemonReloadError));
@@ -118,22 +149,33 @@ const sendAndVerify = async (performance: Performance): Promise<ActionEnd> => {
     onProgress,
     onRuns: (runs) => onChange({ runs }),
   });
-  let end = await drainer.restoreAll(await verifyGroups(trackedEnd, onProgress));
-  const restoredAtMs = clock.now();
-  // The next step of a rollout would otherwise be judged by facts that still show this drain.
-  if (plan.drains !== undefined && isGoodOutcome(end.outcome))
-    await options.readBalancers?.(plan, performance.input);
-  for (const compare of performance.comparisons) {
-    if (compare !== undefined && isGoodOutcome(end.outcome)) end = await compare(end, onProgress);
-  }
-  // The comparisons of a restart or a reload have waited for the logs already.
-  if (plan.customCommand?.reboots && isGoodOutcome(end.outcome))
-    await awaitAccessLogs(options, restoredAtMs, signal, onProgress);
+  const lookOnceMore = beginLastLook({
+    ...performance,
+    sentAtMs: sentAt.wallMs,
+    failuresBefore: comparesRequests ? requestFailuresByService(before) : undefined,
+    onProgress,
+  });
+  const restoredEnd = await drainer.restoreAll(await verifyGroups(trackedEnd, onProgress));
+  const end = isGoodOutcome(restoredEnd.outcome)
+    ? await verifyInService(performance, restoredEnd, lookOnceMore, onProgress)
+    : restoredEnd;
   return {
     ...withDaemonReloadError(end, daemonReloadError),
     exitCode: lostResult === undefined ? 0 : lostResult.exitCode,
     ...(end.outcome === 'succeeded' && { lastLine }),
   };
+};
+
+/**
+ * Adds to a success the loss of a peer, or else how many requests have failed. A result that has more urgent news gets
+ * that count as a note.
+ */
+const withAftermath = (end: ActionEnd, before: Cluster, after: Cluster, plan: Plan): ActionEnd => {
+  const isGood = isGoodOutcome(end.outcome);
+  const cost = requestCostText(before, after, [plan], isGood);
+  const remark = isGood ? (lostPeerText(before, after, plan) ?? cost) : undefined;
+  const result = remark === undefined ? end : { ...end, message: `${end.message}; ${remark}` };
+  return cost === undefined || cost === remark ? result : withNotes(result, cost);
 };
 
 /** Resolves with the verified result of the action. Never rejects. */
@@ -156,6 +198,5 @@ export const performAction = async (
     if (earlyEnd !== undefined) return drainer.describe(earlyEnd);
   }
   const end = drainer.describe(await sendAndVerify(performance));
-  const cost = requestCostText(before, options.cluster(), [plan], isGoodOutcome(end.outcome));
-  return cost === undefined ? end : { ...end, message: `${end.message}; ${cost}` };
+  return withAftermath(end, before, options.cluster(), plan);
 };

@@ -18,6 +18,7 @@ import type { SshConnection } from '../../observe/ssh/types.ts';
 import { type AuditRecord, recordHeader } from '../audit/records.ts';
 import type { AuditResult } from '../audit-file/audit.ts';
 import type { ActionEnd } from '../outcome/goal.ts';
+import type { Canary } from '../outcome/last-look.ts';
 import { beginComparison } from '../outcome/regression.ts';
 import { beginRejoinCheck } from '../outcome/rejoin.ts';
 import { readableUnitIn } from '../outcome/unit-status.ts';
@@ -43,6 +44,8 @@ export type ExecuteOptions = {
   readonly uncheckedNodes?: readonly NodeName[];
   /** If set, the job of a timer is watched until it ends, however long that takes, or until this signal aborts. */
   readonly awaitsJobEnd?: AbortSignal;
+  /** If set, the action succeeds only after its services have worked for this long. */
+  readonly canary?: Canary | undefined;
   /** Cancels the action when it aborts. */
   readonly signal?: AbortSignal;
   /** Receives the output of an ad hoc command. */
@@ -241,6 +244,7 @@ export const createRunner = (options: RunnerOptions) => {
       ...auditFields(execution),
       outcome: end.outcome,
       message: end.message,
+      notes: end.notes,
       durationMs: Math.round(clock.monotonic() - startedAtMs),
       exitCode: end.exitCode,
       interrupted: end.isAbandoned,
@@ -300,7 +304,7 @@ export const createRunner = (options: RunnerOptions) => {
     });
     if (!claim.ok) return refusal(claim.objections);
     const end = await performAction(options, plan, connection, {
-      ...pick(request, 'onOutput', 'awaitsJobEnd'),
+      ...pick(request, 'onOutput', 'awaitsJobEnd', 'canary'),
       signal,
       terminate: execution.termination.signal,
       input: password?.input,
@@ -340,13 +344,14 @@ export const createRunner = (options: RunnerOptions) => {
     const onAbort = (): void => (activeExecutions.has(id) ? cancel(id) : execution.abort.abort());
     if (request.signal?.aborted) onAbort();
     request.signal?.addEventListener('abort', onAbort);
-    const { outcome, message, lastLine, servesSinceMs } = await run(execution);
+    const { outcome, message, notes, lastLine, servesSinceMs } = await run(execution);
     request.signal?.removeEventListener('abort', onAbort);
     activeExecutions.delete(id);
     update(execution, {
       phase: 'done',
       endedAtMs: clock.now(),
       outcome,
+      ...(notes && { notes: [...notes] }),
       ...(servesSinceMs !== undefined && { servesSinceMs }),
       ...(lastLine ? { message: `${message}: ${lastLine}`, storedMessage: message } : { message }),
       ...(!execution.hasSent && { isUnsent: true }),
@@ -366,6 +371,17 @@ export const createRunner = (options: RunnerOptions) => {
     },
     cancel,
     running,
+    /**
+     * Resolves when the actions that have changed something have ended. The others are cancelled, and so are ad hoc
+     * commands, whose output nobody would read.
+     */
+    finish: async (): Promise<void> => {
+      for (const { action, hasSent, abort } of activeExecutions.values()) {
+        if (!hasSent || isAdHoc(action.plan.customCommand)) abort.abort();
+      }
+      wakeWaiting();
+      await Promise.all(pendingRuns);
+    },
     /** Abandons all actions. Once that is in the audit log, resolves with those that were sent and not seen to end. */
     close: async (): Promise<readonly Action[]> => {
       for (const { abort } of activeExecutions.values()) abort.abort();

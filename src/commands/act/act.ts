@@ -28,6 +28,10 @@ const flags = {
   ...nodeFilterFlag,
   rolling: { help: 'for restart and reload: one target at a time; wait until each is healthy' },
   batch: { type: wholeNumber(1, 9999), help: 'with --rolling: N targets at a time (default 1)' },
+  canary: {
+    type: duration,
+    help: 'how long the first instance of a rollout must work before the others follow (default 30s)',
+  },
   'all-at-once': { help: 'all targets at the same time' },
   'dry-run': { help: 'show what would run and its effects; change nothing' },
   yes: { short: 'y', help: 'skip the confirmation; a dangerous action still needs --confirm' },
@@ -56,6 +60,7 @@ const ACTION_EXITS: readonly Row[] = [
   ['2', 'refused; nothing was sent'],
   ['3', 'result unknown: effect not verified, connection lost, or watching ended'],
   ['77', 'read-only or not confirmed; nothing was sent'],
+  ['129', 'the terminal hung up; the running step was finished first'],
   ['130, 143', 'interrupted by a signal; the action itself continues'],
 ];
 
@@ -120,7 +125,17 @@ const validateAndRun = async (
     throw refusal('read-only: actions are refused', remedy, exitCode.noPermission);
   }
   const { planAndRun } = await import('./plan-and-run.ts');
-  const request = { ...selection, verb, batch, reason, timeoutMs, isDryRun, yes, confirm };
+  const request = {
+    ...selection,
+    verb,
+    batch,
+    canaryMs: context.flags.canary,
+    reason,
+    timeoutMs,
+    isDryRun,
+    yes,
+    confirm,
+  };
   const promptPassword = canPrompt(context) ? (prompt: string) => readHidden(prompt, STDERR_FD) : undefined;
   const options = { config, promptPassword, takeConnections: logins.handOver };
   return withApp(options, context, (app) => planAndRun(app, request, context));

@@ -8,6 +8,7 @@ import { concurrentActionsSentence, riskSentence } from '../../act/plan/risk.ts'
 import type { App } from '../../app/app.ts';
 import { shouldCheckRights } from '../../app/polling.ts';
 import { isLagUndecided } from '../../diagnose/health/replication.ts';
+import { writeWithoutBlocking } from '../../lib/terminal-output.ts';
 import type { Action, ActionOutcome } from '../../model/action.ts';
 import { targetShortName } from '../../model/actions/action-name.ts';
 import { actionsOf } from '../../model/actions/rollouts.ts';
@@ -36,6 +37,7 @@ type ActionRequest = NamedTargets &
   ConfirmFlags & {
     readonly verb: Verb;
     readonly batch: number;
+    readonly canaryMs: number | undefined;
     readonly reason: string | undefined;
     readonly timeoutMs: number | undefined;
     readonly isDryRun: boolean;
@@ -162,7 +164,7 @@ export const planAndRun = async (
   actionRequest: ActionRequest,
   context: CommandContext,
 ): Promise<number> => {
-  const { verb: requestedVerb, targets, title, batch } = actionRequest;
+  const { verb: requestedVerb, targets, title, batch, canaryMs } = actionRequest;
   const config = app.config();
   const { clock, stdout, stderr, stopped } = context;
   const isJson = context.flags.json;
@@ -184,7 +186,7 @@ export const planAndRun = async (
   const giveUp = (outcome: ActionCommandResult['outcome'], code: number, reason: string): number =>
     finish({ outcome, exitCode: code, message: `${reason}; nothing was sent` });
 
-  const planRequest = { verb, targets, name: title, batch };
+  const planRequest = { verb, targets, name: title, batch, canaryMs };
   if (missingData === undefined && !stopped.aborted)
     await app.refreshPlanInputs(app.plan(planRequest).steps.map(({ plan }) => plan));
   if (stopped.aborted) return giveUp('stopped', exitCode.unknown, 'stopped while checking the cluster');
@@ -232,9 +234,12 @@ export const planAndRun = async (
     change: (action) => write(writer.change(action, clock.now())),
     waits: (message) => write(writer.waits(message, clock.now())),
   });
-  const result = await executePlan(app, plan, actionRequest, stopped);
+  const terminal = writeWithoutBlocking(stdout);
+  const result = await executePlan(app, plan, actionRequest, context);
   stopReporting();
-  return finish({ ...result, afterMs: clock.monotonic() - startedMs });
+  const code = finish({ ...result, afterMs: clock.monotonic() - startedMs });
+  await context.finishBeforeExit(terminal.flushed());
+  return code;
 };
 
 const EXIT_CODES: Readonly<Record<ActionOutcome, number>> = {
@@ -268,12 +273,15 @@ const resultOf = (rollout: Rollout, isAborted: boolean): ActionCommandResult => 
     : { ...result, outcome: 'incomplete', exitCode: worstCode ?? fallbackCode };
 };
 
-/** Runs the plan. A signal or `timeoutMs` ends only the watching; systemd continues with what was sent. */
+/**
+ * Runs the plan. A signal or `timeoutMs` ends only the watching; systemd continues with what was sent. After a hang-up,
+ * the running step finishes first.
+ */
 const executePlan = async (
-  { rollouts, runner }: App,
+  { rollouts, runner, finishRunningSteps }: App,
   plan: RolloutPlan,
   { reason, timeoutMs, confirm }: ActionRequest,
-  stopped: AbortSignal,
+  { stopped, finishBeforeExit }: CommandContext,
 ): Promise<ActionCommandResult> => {
   if (rollouts === undefined || runner === undefined)
     return { outcome: 'refused', message: 'ssh is not available', exitCode: exitCode.refused, actions: [] };
@@ -284,13 +292,17 @@ const executePlan = async (
     void runner.close();
   };
   const deadline = timeoutMs === undefined ? undefined : setTimeout(stop, timeoutMs);
-  stopped.addEventListener('abort', stop, { once: true });
+  const onStopped = (): void => {
+    isAborted = true;
+    void finishBeforeExit(finishRunningSteps()).then(stop);
+  };
+  stopped.addEventListener('abort', onStopped, { once: true });
   const rollout = await rollouts.execute(plan, {
     reason,
     hasTypedName: (confirm ?? plan.confirmationText) !== undefined,
   });
   clearTimeout(deadline);
-  stopped.removeEventListener('abort', stop);
+  stopped.removeEventListener('abort', onStopped);
   return resultOf(rollout, isAborted);
 };
 

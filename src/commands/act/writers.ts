@@ -75,21 +75,25 @@ export const textWriter = (options: ActionWriterOptions): ActionWriter => {
     plan: (plan, entries) => [line(rolloutTitle(plan)), ...asSentences(entries).map(entryLine)].join(''),
     change: (action, atMs) => row(atMs, targetName(action.plan.target), actionState(action), action.message),
     waits: (message, atMs) => row(atMs, '-', 'waiting', message),
-    end: ({ outcome, message, afterMs }) => {
+    end: ({ outcome, message, afterMs, actions }) => {
       // The message of a success has its duration.
       const isTimed = afterMs !== undefined && outcome !== 'succeeded';
       const elapsedText = isTimed ? ` after ${formatElapsed(afterMs)}` : '';
-      return line(`${outcome}${elapsedText}: ${verb} ${title}: ${message}`);
+      const notes = actions.flatMap(({ plan, notes = [] }) =>
+        notes.map((note) => line(`note: ${targetName(plan.target)}: ${note}`)),
+      );
+      return [...notes, line(`${outcome}${elapsedText}: ${verb} ${title}: ${message}`)].join('');
     },
   };
 };
 
-const actionJson = ({ id, plan, outcome, message, startedAtMs, endedAtMs, runs }: Action) => ({
+const actionJson = ({ id, plan, outcome, message, notes, startedAtMs, endedAtMs, runs }: Action) => ({
   id,
   target: targetName(plan.target),
   node: plan.target.node,
   outcome,
   message,
+  notes,
   durationMs: endedAtMs === undefined ? undefined : endedAtMs - startedAtMs,
   runs: runs === undefined ? undefined : Object.fromEntries(runs),
 });
@@ -113,7 +117,17 @@ const stepJson = ({ plan, role }: PlannedStep) => ({
 });
 
 const planJson = (plan: RolloutPlan) => ({
-  ...pick(plan, 'batch', 'gated', 'quorum', 'gateMs', 'expectedMs', 'refusals', 'confirmationText'),
+  ...pick(
+    plan,
+    'batch',
+    'canaryMs',
+    'gated',
+    'quorum',
+    'gateMs',
+    'expectedMs',
+    'refusals',
+    'confirmationText',
+  ),
   risk: plan.risk,
   orderReason: plan.why,
   userImpact: plan.users,

@@ -14,6 +14,7 @@ import { pollVersions } from '../../app/versions.ts';
 import type { Config } from '../../config/types.ts';
 import { colorModeFor, type ThemeOptions } from '../../hooks/screen/theme.ts';
 import { utcOffsetMinutes } from '../../lib/clock.ts';
+import { writeWithoutBlocking } from '../../lib/terminal-output.ts';
 import { actionName } from '../../model/actions/action-name.ts';
 import { isUtf8 } from '../../model/appearance.ts';
 import type { Cluster, ClusterEvent } from '../../model/cluster.ts';
@@ -153,6 +154,7 @@ export const runConsole = async (
     promptPassword: async (prompt) => passwordPrompt.read?.(prompt),
   });
   const stopAlerts = startAlerts(app, context);
+  writeWithoutBlocking(stdout);
   try {
     if (!stdin.isTTY || !stdout.isTTY) return await runAsStream(app, context, startUpdater);
     // Ink loads while ssh waits for the nodes.
@@ -241,7 +243,12 @@ const runOnTerminal = async (
   // The signal, or a crash, may have come while the screen was loading.
   if (stopped.aborted || crash !== undefined) close();
   // The terminal itself may go away: the window is closed, or the connection to it breaks.
-  for (const event of ['end', 'close', 'error'] as const) stdin.on(event, close);
+  let isTerminalGone = false;
+  const onTerminalGone = (): void => {
+    isTerminalGone = true;
+    close();
+  };
+  for (const event of ['end', 'close', 'error'] as const) stdin.on(event, onTerminalGone);
 
   const journals = createJournals(app);
   const unitLists = pollUnitLists(app, clock);
@@ -292,6 +299,8 @@ const runOnTerminal = async (
   stopActivities();
   stopVersions();
   stopped.removeEventListener('abort', close);
+  // Nobody is left to put a drained server back.
+  if (isTerminalGone || stopped.aborted) await context.finishBeforeExit(app.finishRunningSteps());
   setCrashHandler(undefined);
   if (crash !== undefined) throw crash;
   return exitCode.ok;

@@ -9,11 +9,13 @@ import { type Backend, FAILOVER_MS, type UnusableServer } from '../../model/back
 import { fieldsOf } from '../../model/checks/kinds.ts';
 import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
 import { groupsOf } from '../../model/collections.ts';
+import { haproxyDrainName } from '../../model/drain.ts';
 import { instanceSubject } from '../../model/finding.ts';
 import { isNodeUnreachable, isUnhealthy, membersOf } from '../../model/lookup.ts';
 import { plural, shortList } from '../../model/text/phrases.ts';
 import { allDependencies, serviceByName, serviceTitle } from '../../model/topology/graph.ts';
 import type { Service, Topology } from '../../model/topology.ts';
+import { isLocatedDrain } from '../signals/drains.ts';
 import { loggedBackends } from '../signals/log-errors.ts';
 import type { Detection, Detector } from './detector.ts';
 
@@ -76,7 +78,12 @@ const failedServers = (
 };
 
 /** Describes what is wrong with one backend. Returns `[]`, for `flatMap`, if there is nothing to report. */
-const shortageOf = (backend: Backend, balancer: Service, cluster: ClusterHealth): Shortage | [] => {
+const shortageOf = (
+  backend: Backend,
+  instance: InstanceState,
+  balancer: Service,
+  cluster: ClusterHealth,
+): Shortage | [] => {
   const { atMs, topology } = cluster;
   const { name, usable, unusable, flapping, lostMs } = backend;
   const describe = (role: Shortage['role'], servers: readonly UnusableServer[], text: string): Shortage => ({
@@ -100,12 +107,12 @@ const shortageOf = (backend: Backend, balancer: Service, cluster: ClusterHealth)
   const lostServers = failedServers(backend, down, servicesBehind(topology, balancer, name), topology);
   if (lostServers.length > 0)
     return describe('warning', lostServers, `has lost ${namesText(backend, lostServers)}`);
-  if (maintenance.length > 0)
-    return describe(
-      'notice',
-      maintenance,
-      `has ${namesText(backend, maintenance)} drained or in maintenance`,
-    );
+  // A drained server that is a watched instance has a finding of its own.
+  const disabled = maintenance.filter(
+    (one) => !isLocatedDrain(cluster, haproxyDrainName(name, one.name, instance)),
+  );
+  if (disabled.length > 0)
+    return describe('notice', disabled, `has ${namesText(backend, disabled)} drained or in maintenance`);
   // The remaining servers may be down by design. They get a notice only if no service has roles that explain it.
   if (down.length === 0 || topology.services.some(hasMemberRoles)) return [];
   return describe('notice', down, `does not use ${namesText(backend, down)}`);
@@ -143,7 +150,7 @@ const describeShortage = (
 /** The most serious shortage of an instance, because a detector has one finding for each subject. */
 const worstShortage = (instance: InstanceState, balancer: Service, cluster: ClusterHealth) => {
   const [worst, ...otherShortages] = (loggedBackends(cluster, instance) ?? [])
-    .flatMap((backend) => shortageOf(backend, balancer, cluster))
+    .flatMap((backend) => shortageOf(backend, instance, balancer, cluster))
     .toSorted((a, b) => ROLES_BY_SEVERITY.indexOf(a.role) - ROLES_BY_SEVERITY.indexOf(b.role));
   if (worst === undefined) return [];
   const equallyBadBackends = otherShortages.flatMap(({ role, backend }) =>

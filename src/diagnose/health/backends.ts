@@ -18,11 +18,15 @@ import type { InstanceInput } from './evaluation-input.ts';
 const CHECK_NAME = 'backends';
 const MAX_NAMED_BACKENDS = 3;
 
-/** The backends of the unit's present run that have an unusable server; undefined if its log has not been read. */
-export const backendsOf = (readings: readonly BalancerReading[] | undefined, unit: UnitFacts | undefined) =>
+/** The reading for the unit's present run; undefined if its log has not been read. */
+export const readingOfRun = (readings: readonly BalancerReading[] | undefined, unit: UnitFacts | undefined) =>
   readings?.find(
     (reading) => isUp(unit) && reading.unit === unit?.unit && reading.invocation === unit.invocation,
-  )?.backends;
+  );
+
+/** The backends of the unit's present run that have an unusable server; undefined if its log has not been read. */
+export const backendsOf = (readings: readonly BalancerReading[] | undefined, unit: UnitFacts | undefined) =>
+  readingOfRun(readings, unit)?.backends;
 
 /** Whether an operator has put all unusable servers into maintenance. Only such a state has no logged reason. */
 export const isDrained = ({ unusable }: Backend): boolean =>

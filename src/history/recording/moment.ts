@@ -89,6 +89,7 @@ export const toStoredRollout = (
       place: stepIndexes.get(targetName(step.plan.target)) ?? -1,
       role: step.role,
       state: step.state,
+      ...(step.skipReason !== undefined && { skipReason: step.skipReason }),
     })),
   };
 };

@@ -29,7 +29,7 @@ function directive(   name) {
   else if (name == "listen") print name field(address(word[2])) fields(3, "^(ssl|quic|udp|proxy_protocol)$");
   else if (name == "server_name") print name fields(2, "^[A-Za-z0-9*_-]*[.][A-Za-z0-9*_.-]+$|^localhost$");
   else if (name == "ssl") print name fields(2, "^on$");
-  else if (name == "server") print name field(address(word[2])) fields(3, "^(backup|down)$");
+  else if (name == "server") print name field(address(word[2])) fields(3, "^(backup|down|max_fails=[0-9]+|fail_timeout=[0-9a-z]+)$");
   else if (name ~ /^(proxy|fastcgi|uwsgi|scgi|grpc|memcached)_pass$/) print "pass" field(address(word[2]));
   else if (name == "return" || name == "stub_status") print name;
   else if (name == "rewrite" && word[2] ~ /^\^?\/?\(?([.][*])?\)?[$]?$/ && redirects()) print "return";

@@ -8,15 +8,18 @@ import {
   addBalancerEntry,
   type BalancerLog,
   backendsAt,
+  drainsIn,
   newBalancerLog,
   STATE_PRIORITIES,
 } from '../../logs/backend-events.ts';
 import type { JournalRecord } from '../../logs/journal-record.ts';
+import type { LoggedDrain, Pool } from '../../model/backends.ts';
 import { isBackendTable } from '../../model/checks/kinds.ts';
 import { serviceByUnit } from '../../model/topology/graph.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { isUp } from '../../model/unit-state.ts';
 import { type CollectorRun, defineCollector } from '../collect/collector.ts';
+import { readConfiguredPools } from '../servers/pools.ts';
 import { runJournalctl } from './journal-query.ts';
 import { explainSearch, SEARCH_LIMITS, SEARCH_TIMED_OUT, searchCommand } from './journal-search.ts';
 
@@ -39,7 +42,14 @@ const INCOMPLETE_HISTORY = {
  * The parsed log and the read position for one run of a balancer. `queriedMs` is when the last query began, monotonic
  * ms. `cursor` identifies the newest entry that was added.
  */
-type Reader = { readonly log: BalancerLog; queriedMs?: number; cursor?: unknown; feed?: FeedPosition };
+type Reader = {
+  readonly log: BalancerLog;
+  queriedMs?: number;
+  cursor?: unknown;
+  feed?: FeedPosition;
+  /** The configured pools, as they were read for this worker at this monotonic time, ms. */
+  configuration?: { readonly worker?: string; readonly readMs: number; readonly pools?: readonly Pool[] };
+};
 
 /** The time of the unit's newest line in the journal feed, and how many lines the feed had dropped until then. */
 type FeedPosition = { readonly atMs: number; readonly dropped: number };
@@ -118,6 +128,29 @@ const readNewEntries = async (run: CollectorRun, invocation: string, reader: Rea
   return undefined;
 };
 
+/** Resolves with the drained servers and their addresses. The configuration is read only while there are some. */
+const locateDrains = async (
+  { shell, clock }: CollectorRun,
+  unit: UnitName,
+  reader: Reader,
+): Promise<readonly LoggedDrain[]> => {
+  const drains = drainsIn(reader.log);
+  const { configuration: last, log } = reader;
+  const isCurrent =
+    last !== undefined &&
+    last.worker === log.current &&
+    (last.pools !== undefined || clock.monotonic() - last.readMs < MAX_PAUSE_MS);
+  if (drains.length > 0 && !isCurrent) {
+    const { pools } = (await readConfiguredPools(shell, 'haproxy', unit)) ?? {};
+    reader.configuration = { worker: log.current, readMs: clock.monotonic(), pools };
+  }
+  return drains.map((drain) => {
+    const pool = reader.configuration?.pools?.find(({ name }) => name === drain.backend);
+    const { hosts = [], ports = [] } = pool?.servers.find(({ name }) => name === drain.name) ?? {};
+    return { ...drain, hosts, ports };
+  });
+};
+
 export const backendsCollector = defineCollector({
   name: 'backends',
   blindSpot: { subject: 'the backends of HAProxy', hides: 'faults' },
@@ -157,7 +190,9 @@ export const backendsCollector = defineCollector({
       }
       const knowsCurrentWorker = reader.log.current !== undefined;
       if (!knowsCurrentWorker && !hasBackendCheck) shell.reportBlindSpot(INCOMPLETE_HISTORY);
-      readings.push({ unit, invocation, backends: backendsAt(reader.log, clock.now()) });
+      const drained = await locateDrains(run, unit, reader);
+      const backends = backendsAt(reader.log, clock.now());
+      readings.push({ unit, invocation, backends, ...(drained.length > 0 && { drained }) });
     }
     return readings;
   },

@@ -56,8 +56,11 @@ export const findClient = async (
 
 /** The bits of `srv_admin_state`. One more bit says that the configuration once disabled the server. */
 const FORCED_DRAIN = 0x08;
+/** The server has the option `track`, and the server that it tracks is drained. */
+const INHERITED_DRAIN = 0x10;
 const DISABLED_AT_START = 0x04;
-const RUNNING = '2';
+/** The values of `srv_op_state` in which a server gets requests: during its `slowstart`, and afterwards. */
+const SERVING_STATES = ['1', '2'];
 
 /** Parses the rows of a table whose header line begins with `# FIRST`. */
 const rowsOf = (lines: readonly string[], firstColumn: string, separator: string) => {
@@ -71,8 +74,9 @@ const rowsOf = (lines: readonly string[], firstColumn: string, separator: string
 };
 
 const adminStateOf = (flags: number, weight: number): LiveServer['admin'] => {
-  if ((flags & ~(FORCED_DRAIN | DISABLED_AT_START)) !== 0 || weight === 0) return 'disabled';
-  return flags & FORCED_DRAIN ? 'drained' : 'ready';
+  const drainFlags = FORCED_DRAIN | INHERITED_DRAIN;
+  if ((flags & ~(drainFlags | DISABLED_AT_START)) !== 0 || weight === 0) return 'disabled';
+  return flags & drainFlags ? 'drained' : 'ready';
 };
 
 export type RuntimeServer = LiveServer & {
@@ -81,6 +85,8 @@ export type RuntimeServer = LiveServer & {
   /** The requests or connections that the server has, or that are queued for it. */
   readonly sessions: number;
   readonly isHttp: boolean;
+  /** The server itself was told to drain, as opposed to only the server that it tracks. */
+  readonly hasOwnDrain: boolean;
 };
 
 /** Parses the responses to `show servers state` and `show stat`. A server that is not in both is left out. */
@@ -94,11 +100,13 @@ const parseServers = (output: string): readonly RuntimeServer[] => {
     const name = row('srv_name');
     const stat = stats.get(`${backend}/${name}`);
     if (stat === undefined || !NAME.test(backend) || !NAME.test(name)) return [];
+    const flags = Number(row('srv_admin_state'));
     return {
       backend,
       name,
-      admin: adminStateOf(Number(row('srv_admin_state')), Number(row('srv_uweight'))),
-      isUp: row('srv_op_state') === RUNNING,
+      admin: adminStateOf(flags, Number(row('srv_uweight'))),
+      isUp: SERVING_STATES.includes(row('srv_op_state')),
+      hasOwnDrain: (flags & FORCED_DRAIN) !== 0,
       sessions: Number(stat('scur')) + Number(stat('qcur')) || 0,
       isHttp: stat('mode') === 'http',
     };
@@ -115,4 +123,28 @@ export const queryServers = async (
   const result = await shell.run(client, { input, maxBytes: MAX_OUTPUT_BYTES });
   const servers = result.ok && result.exitCode === 0 && !result.truncated ? parseServers(result.stdout) : [];
   return servers.length === 0 ? undefined : servers;
+};
+
+const PROCESS_TABLE = ['ps', '-A', '-o', 'pid=', '-o', 'ppid=', '-o', 'comm='];
+
+/**
+ * Resolves with whether a worker from before a reload still runs beside the one that answers on the socket. Such a
+ * worker finishes its requests, which the API does not count. Resolves with undefined if that could not be read.
+ */
+export const hasOldWorker = async (shell: NodeShell, client: Command): Promise<boolean | undefined> => {
+  const [info, table] = await Promise.all([
+    shell.run(client, { input: 'show info\n' }),
+    shell.run(PROCESS_TABLE, { maxBytes: MAX_OUTPUT_BYTES }),
+  ]);
+  if (!info.ok || !table.ok || table.truncated) return undefined;
+  const [, currentPid] = /^Pid: (\d+)$/mu.exec(info.stdout) ?? [];
+  const processes = linesOf(table.stdout).map((line) => {
+    const [pid, parent, name] = line.trim().split(/\s+/u);
+    return { pid, parent, name };
+  });
+  const current = processes.find(({ pid }) => pid === currentPid);
+  return (
+    current &&
+    processes.some((one) => one !== current && one.parent === current.parent && one.name === current.name)
+  );
 };

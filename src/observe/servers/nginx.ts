@@ -186,17 +186,28 @@ const upstreamsOf = (allDirectives: readonly Directive[]): readonly Upstream[] =
   );
 };
 
+const DEFAULT_FAIL_TIMEOUT = 'fail_timeout=10s';
+
+/** Returns how long a server with these options is left out after a failure, ms; 0 if failures are not counted. */
+const failTimeoutMsOf = (options: readonly string[]): number =>
+  options.includes('max_fails=0')
+    ? 0
+    : timeMs(options.find((option) => option.startsWith('fail_timeout=')) ?? DEFAULT_FAIL_TIMEOUT);
+
 const upstreamGroupOf = ({ args: [name = ''], children }: Directive): Backend => ({
   name: cleanName(name),
-  servers: directivesNamed(children, 'server').map(({ args: [address = '', ...options] }) => {
+  servers: directivesNamed(children, 'server').map(({ args: [address = '', ...options] }, _, servers) => {
     const { host, port = 80, path } = parseAddress(address);
     const isDisabled = options.includes('down');
+    // nginx never leaves out the only server of a group.
+    const failTimeoutMs = servers.length > 1 ? failTimeoutMsOf(options) : 0;
     return {
       name: host,
       host: path ?? host,
       port,
       isBackup: options.includes('backup'),
       ...(isDisabled && { isDisabled }),
+      ...(failTimeoutMs > 0 && { failTimeoutMs }),
     };
   }),
 });

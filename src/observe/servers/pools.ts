@@ -11,7 +11,7 @@ import { type CollectorRun, defineCollector } from '../collect/collector.ts';
 import { linesOf } from '../collect/parts.ts';
 import type { NodeShell } from '../collect/shell.ts';
 import { distinct } from './directives.ts';
-import { findClient, queryServers, type RuntimeServer } from './haproxy-runtime.ts';
+import { findClient, hasOldWorker, queryServers, type RuntimeServer } from './haproxy-runtime.ts';
 import { readConfiguration } from './read-configuration.ts';
 import type { Backend, InterpretedConfiguration, Syntax } from './types.ts';
 
@@ -82,23 +82,30 @@ const withRuntime = async (
     : { problem: 'the console is read-only' };
   const atMs = clock.now();
   if ('problem' in access) return { pools, runtime: { atMs, ...access } };
-  const liveServers = await queryServers(shell, access.client);
+  const [liveServers, isOldWorkerRunning] = await Promise.all([
+    queryServers(shell, access.client),
+    hasOldWorker(shell, access.client),
+  ]);
+  const runtime = { atMs, ...access, ...(isOldWorkerRunning && { hasOldWorker: isOldWorkerRunning }) };
   return liveServers === undefined
     ? { pools, runtime: { atMs, problem: 'its runtime API does not answer' } }
-    : { pools: withLiveStates(pools, liveServers), runtime: { atMs, ...access } };
+    : { pools: withLiveStates(pools, liveServers), runtime };
+};
+
+/** Resolves with the pools in the unit's configuration; with undefined if that could not be read. Never rejects. */
+export const readConfiguredPools = async (shell: NodeShell, syntax: Syntax, unit: UnitName) => {
+  const { configuration } = await readConfiguration(shell, syntax, unit);
+  const configured = configuration ? poolsIn(configuration) : [];
+  if (configuration === undefined || (configured.length === 0 && configuration.problems.length > 0))
+    return undefined;
+  return { pools: await withResolvedHosts(shell, configured), adminSocket: configuration.adminSocket };
 };
 
 /** The result has no pools if the configuration could not be read. Never rejects. */
 export const readPools = async (run: PoolsRun, syntax: Syntax, unit: UnitName): Promise<BalancerPools> => {
-  const { configuration } = await readConfiguration(run.shell, syntax, unit);
-  const configured = configuration ? poolsIn(configuration) : [];
-  if (configuration === undefined || (configured.length === 0 && configuration.problems.length > 0))
-    return { unit };
-  const pools = await withResolvedHosts(run.shell, configured);
-  return {
-    unit,
-    ...(syntax === 'haproxy' ? await withRuntime(run, pools, configuration.adminSocket) : { pools }),
-  };
+  const { pools, adminSocket } = (await readConfiguredPools(run.shell, syntax, unit)) ?? {};
+  if (pools === undefined) return { unit };
+  return { unit, ...(syntax === 'haproxy' ? await withRuntime(run, pools, adminSocket) : { pools }) };
 };
 
 export const poolsCollector = defineCollector({

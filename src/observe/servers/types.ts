@@ -32,6 +32,8 @@ export type BackendServer = {
   readonly isBackup: boolean;
   /** The configuration takes the server out of service. */
   readonly isDisabled?: true;
+  /** How long nginx leaves the server out after a failure, ms. Absent if it never does. */
+  readonly failTimeoutMs?: number;
 };
 
 export type Backend = { readonly name: string; readonly servers: readonly BackendServer[] };

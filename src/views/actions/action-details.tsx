@@ -6,7 +6,7 @@ import { useAppState } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { runLog } from '../../logs/runs.ts';
 import type { Action } from '../../model/action.ts';
-import { unitLabel } from '../../model/actions/action-name.ts';
+import { targetName, unitLabel } from '../../model/actions/action-name.ts';
 import { singleActionOf } from '../../model/actions/rollouts.ts';
 import type { Rollout, RolloutStep, StepRole } from '../../model/rollout.ts';
 import { formatClock, formatProgress } from '../../model/text/durations.ts';
@@ -51,6 +51,7 @@ const ActionDetails = ({ action }: { readonly action: Action }) => {
   const isUnsent = action.isUnsent === true || action.phase === 'waiting';
   return (
     <>
+      <Field label="notes">{action.notes?.join('; ')}</Field>
       {action.plan.commandLines.map((command) => (
         <Field key={command} label={isUnsent ? 'not sent' : 'ran'}>
           {command}
@@ -88,7 +89,8 @@ const StepState = ({ step }: { readonly step: RolloutStep }) => {
   const state = useAppState();
   const { dot } = useTheme().symbols;
   if (step.state === 'waiting') return <Label tone="faint">{`${dot} ${waitingText(state, step)}`}</Label>;
-  if (step.state === 'skipped') return <Label tone="faint">{dot} not started</Label>;
+  if (step.state === 'skipped')
+    return <Label tone="faint">{`${dot} not started${step.skipReason ? `: ${step.skipReason}` : ''}`}</Label>;
   const { action } = step;
   const expectedMs = step.plan.estimatedMs ?? step.plan.expectedMs;
   return (
@@ -127,6 +129,17 @@ const RolloutSteps = ({ rollout }: RolloutProps) => {
 const RolloutDetails = ({ rollout }: RolloutProps) => (
   <>
     <RolloutSteps rollout={rollout} />
+    <Field label="left out">
+      {rollout.plan.leftOut.map(({ target, why }) => `${targetName(target)} (${why})`).join('; ')}
+    </Field>
+    {rollout.steps.map(({ plan, action }) => {
+      const label = stepLabel(rollout.plan, plan.target);
+      return (
+        <Field key={label} label="notes">
+          {action?.notes && `${label}: ${action.notes.join('; ')}`}
+        </Field>
+      );
+    })}
     <Field label="order">{rollout.plan.why}</Field>
     <Field label="started">{timesText(useAppState(), rollout)}</Field>
     <Field label="ran">{rollout.steps[0]?.plan.commandLines.join('; ')}</Field>

@@ -1,5 +1,6 @@
 /** Sums up a rollout in one line, for the status bar and the title of its page. */
 
+import { CANARY_STAGE } from '../../act/outcome/last-look.ts';
 import { actionCountText, rolloutName, rolloutText } from '../../act/plan/rollout-text.ts';
 import { targetName } from '../../model/actions/action-name.ts';
 import { singleActionOf } from '../../model/actions/rollouts.ts';
@@ -24,12 +25,14 @@ const progressText = (rollout: Rollout, nowMs: number): string => {
   return formatProgress(nowMs - startedAtMs, plan.expectedMs);
 };
 
-/** Says what a step waits for once it has taken twice its expected time; empty if none has. */
+/** Says what a step waits for if it is a canary, or has taken twice its expected time; otherwise empty. */
 const overdueNote = (rollout: Rollout, nowMs: number): string => {
   if (rollout.state !== 'running' || singleActionOf(rollout) !== undefined) return '';
   const message = rollout.steps.find(
     ({ state, plan, action }) =>
-      state === 'running' && action?.phase === 'watching' && nowMs - action.startedAtMs > 2 * plan.expectedMs,
+      state === 'running' &&
+      action?.phase === 'watching' &&
+      (action.stage === CANARY_STAGE || nowMs - action.startedAtMs > 2 * plan.expectedMs),
   )?.action?.message;
   return message ? `: ${message}` : '';
 };

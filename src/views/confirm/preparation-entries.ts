@@ -38,6 +38,8 @@ const daemonReloadEntries = (plans: readonly Plan[]): readonly Entry[] => {
   return optionalEntry('unit file', targets.length === 0 ? undefined : text);
 };
 
+const OLD_WORKER_WARNING = `An HAProxy worker from before a reload still has requests. They fail if they take more than another ${spanText(DRAIN_WAIT_MS)}.`;
+
 /** Returns the promise of a drain, or the warning that requests will fail. */
 const drainEntries = (plans: readonly Plan[], detail: Detail): readonly Entry[] => {
   const drains = plans.flatMap((plan) => plan.drains ?? []);
@@ -46,8 +48,10 @@ const drainEntries = (plans: readonly Plan[], detail: Detail): readonly Entry[] 
     isLeftOver ? 'leftOver' : 'fresh',
   );
   const isHaproxy = fresh.every(({ kind }) => kind === 'haproxy');
+  const hasOldWorker = fresh.some((drain) => drain.kind === 'haproxy' && drain.hasOldWorker);
   const isHarmless =
     reasons.length === 0 &&
+    !hasOldWorker &&
     plans.every(({ users, risk }) => knownImpact(users).length === 0 && risk === undefined);
   const nodes = plans.length > 1 ? 'each node' : plans[0]?.target.node;
   const promise = `${isHaproxy ? 'HAProxy' : 'The balancer'} drains ${nodes} first${isHarmless ? ', so no request should fail' : ''}.`;
@@ -64,6 +68,7 @@ const drainEntries = (plans: readonly Plan[], detail: Detail): readonly Entry[] 
       'flag',
     ),
     ...optionalEntry('balancer', fresh.length > 0 ? `${promise}${wait}` : undefined, 'ok'),
+    ...optionalEntry('balancer', hasOldWorker ? OLD_WORKER_WARNING : undefined, 'flag'),
     ...optionalEntry('balancer', leftOver.length > 0 ? restoration : undefined, 'ok'),
     ...(detail === 'full' ? (plans[0]?.drains ?? []).flatMap(drainCommandLines) : []).flatMap((line) =>
       optionalEntry('', line),

@@ -20,6 +20,7 @@ import {
   labelledEntries,
   NAMED_MAX,
   optionalEntry,
+  spanText,
   unitsText,
 } from './entry.ts';
 
@@ -130,8 +131,19 @@ const batchText = (plan: RolloutPlan): string => {
   return `${batch === 1 ? 'One' : Math.min(batch, steps.length)} at a time.${duration}`;
 };
 
+const canaryText = ({ canaryMs, batch }: RolloutPlan): string | undefined => {
+  if (canaryMs === undefined) return undefined;
+  const subject = batch === 1 ? 'The first one' : 'The first batch';
+  return canaryMs === 0
+    ? 'There is no canary, so a version that fails after a few seconds may reach all instances.'
+    : `${subject} is a canary: it must work for ${spanText(canaryMs)} before the others follow.`;
+};
+
 /** Says how many steps run at a time, and what the rollout waits for between them. */
 export const paceEntries = (plan: RolloutPlan, detail: Detail): readonly Entry[] => {
   const waitSentence = plan.gated && plan.steps.length > 1 && waitText(plan, detail);
-  return optionalEntry('timing', [batchText(plan), waitSentence].filter(Boolean).join(' ') || undefined);
+  return [
+    ...optionalEntry('timing', [batchText(plan), waitSentence].filter(Boolean).join(' ') || undefined),
+    ...optionalEntry('canary', canaryText(plan), plan.canaryMs === 0 ? 'flag' : undefined),
+  ];
 };

@@ -121,6 +121,7 @@ export const NextSteps = () => {
         {index === 0 && spareColumns >= COLUMNS_FOR_HINT.logs && step.manualTarget && (
           <KeyHint command="logs">logs</KeyHint>
         )}
+        {step.action?.verb === 'undrain' && <KeyHint command="undrain">{''}</KeyHint>}
         {index === 0 && (step.retry || spareColumns >= COLUMNS_FOR_HINT.fix) && canFix(state) && (
           <KeyHint command="fix">{step.retry ? 'retry' : 'fix'}</KeyHint>
         )}

@@ -77,6 +77,18 @@ it.each([
   expect(output).not.toContain('secret');
 });
 
+it.each([
+  ['server a; server b fail_timeout=1m30s; server c max_fails=0;', [10_000, 90_000, undefined]],
+  ['server a fail_timeout=5s;', [undefined]],
+])('nginx leaves the servers of the upstream "%s" out for %j ms', async (servers, expected) => {
+  const node = configuredNode(systemctlShowOutput('nginx -c ROOT/main'), {
+    main: `http { upstream api { ${servers} } }`,
+  });
+  const [unit] = await node.withEachAwk((shell) => withConfigurations(shell, [runningUnit('nginx')]));
+  const [group] = unit?.configuration?.upstreamGroups ?? [];
+  expect(group?.servers.map(({ failTimeoutMs }) => failTimeoutMs)).toEqual(expected);
+});
+
 it('follows the imports of a Caddyfile', async () => {
   const node = configuredNode(systemctlShowOutput('caddy run --config=ROOT/Caddyfile'), {
     Caddyfile: '(common) {\n respond `\n}\nsecret.example {\n`\n}\nimport sites/*\n',

@@ -29,7 +29,7 @@ describe('the quorum', { tags: 'gate' }, () => {
       await expect
         .poll(() => operator.audit().filter(({ outcome }) => outcome === 'succeeded').length)
         .toBeGreaterThanOrEqual(done);
-    await session.until(/3 of 3 done in/);
+    await session.until(/node0\d,\s+node0\d\s+and\s+node0\d\s+are\s+healthy/);
 
     const downtimes = (await Promise.all(nodes.map(downtimeOn))).toSorted((a, b) => a.fromUs - b.fromUs);
     const times = [0, ...downtimes.flatMap(({ fromUs, toUs }) => [fromUs, toUs])];

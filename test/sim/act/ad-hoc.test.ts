@@ -34,7 +34,7 @@ it('an ad hoc command runs during an outage, and groups the nodes by output and 
   expect(confirmation).toMatch(/effect of this command is unknown.*node\[01-03\], all at once/u);
   expect(confirmation).not.toMatch(/restart|quorum|impact/u);
   await screen.until(/node\[02-03\] \(2\): exit 3\s+6\.1\.0\S+\s+node01 \(1\): exit 0/u, 1000);
-  await screen.until('ended with errors', 1000);
+  await screen.until(/node02: exit 3; 1 other step did not succeed/u, 1000);
   const intents = audit().filter(({ phase }) => phase === 'intent');
   expect(intents.map(({ commands }) => commands)).toEqual(Array(3).fill([['sh', '-c', line]]));
 });
@@ -104,7 +104,7 @@ it('sends a password to the nodes, but keeps it out of the audit log and the rec
   const stateHome = newStateHome();
   const { screen, fakeSsh, audit, clock } = await openSimulated({ env: { XDG_STATE_HOME: stateHome } });
   await runAdHocCommand(screen, "mysql -p'swordfish' shop");
-  await screen.until('ended with errors');
+  await screen.until('2 other steps did not succeed');
   await clock.advance(5000);
   await screen.stop();
   expect(fakeSsh.sent.filter(({ line }) => line.includes('swordfish'))).toHaveLength(3);

@@ -210,10 +210,10 @@ describe('a rolling restart', () => {
     expect(audit().at(-1)).toMatchObject({ phase: 'rollout-end', outcome: 'done' });
   });
 
-  it('a rolling restart stops at the first node that does not recover, and lists the finished and the remaining nodes', async () => {
+  it('a rolling restart stops at the first node that does not recover, and names the node that is left', async () => {
     const { run, audit } = simulate({ scenario: 'stuck-restart', speed: 10 });
     const { exitCode, stdout } = await run('restart', 'chainfire', '--rolling', '--yes');
-    expect(stdout).toMatch(/\nincomplete after .*; done node02; node03: .+; not started node01 \(leader\)$/);
+    expect(stdout).toMatch(/\nincomplete after .*nodes: node03: .+; node01 was not touched$/);
     expect(exitCode).toBe(1);
     expect(audit().flatMap(({ phase, node }) => (phase === 'intent' ? [node] : []))).toEqual([
       'node02',
@@ -222,12 +222,26 @@ describe('a rolling restart', () => {
     expect(audit().at(-1)).toMatchObject({ phase: 'rollout-end', outcome: 'stopped' });
   });
 
+  it('after a hang-up, the running step of a rolling restart finishes, and no further one begins', async () => {
+    const cluster = simulate();
+    const rollout = cluster.start('restart', 'plasmavmc', '--rolling', '--yes');
+    await untilUnitState(cluster, 'node01', 'plasmavmc', 'activating');
+    rollout.hangUp();
+    await rollout.ended();
+    expect(cluster.audit()).toMatchObject([
+      { phase: 'rollout-begin' },
+      { phase: 'intent' },
+      { phase: 'outcome', outcome: 'succeeded' },
+      { phase: 'rollout-end', outcome: 'stopped', interrupted: true },
+    ]);
+  });
+
   it('a rolling restart that is interrupted by a signal does not go on to the next node', async () => {
     const cluster = simulate();
     const rollout = cluster.start('restart', 'plasmavmc', '--rolling', '--yes');
     await untilUnitState(cluster, 'node01', 'plasmavmc', 'activating');
     await rollout.stop();
-    expect(rollout.stdout()).toMatch(/\ncancelled after .*not started node02/);
+    expect(rollout.stdout()).toMatch(/\ncancelled after .*node02 and node03 were not touched/);
     expect(cluster.audit()).toMatchObject([
       { phase: 'rollout-begin' },
       { phase: 'intent' },

@@ -44,7 +44,7 @@ it('the keys in the guide diagnose and fix a lost quorum, and the report describ
   await screen.until(/\d of 4 .*4 details/u);
   await press('4', pattern`restart chainfire@node02 .*${RECOVERED_IN}`);
   await screen.until(
-    pattern`${healthyPattern({ services: 9, nodes: 3 })}[\s\S]*fix the cluster\s+outcome +4 steps done`,
+    pattern`${healthyPattern({ services: 9, nodes: 3 })}[\s\S]*fix the cluster\s+outcome +nothing is down`,
   );
 
   expect(await screen.press('g')).toMatch(/flaredb@node02 +◌→● ok/u);

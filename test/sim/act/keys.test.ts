@@ -128,7 +128,7 @@ it('restarts a service on one node at a time, the leader last, and never loses t
   expectNoActionRan(cluster);
   await screen.press('r');
   await confirmDialog(screen);
-  await screen.until(/3 of 3 done in/u);
+  await screen.until(/node0\d,\s+node0\d\s+and\s+node0\d\s+are\s+healthy/u);
   expect(screen.output()).not.toContain(LOST_QUORUM);
   const rollout = audit()[0]?.id;
   expect(audit()).toMatchObject([

@@ -136,6 +136,7 @@ export const simulate = ({
     env = {},
   ) => {
     const stopping = new AbortController();
+    const termination = Promise.withResolvers<void>();
     const defaultEnv = {
       PATH: process.env.PATH,
       LANG: 'C.UTF-8',
@@ -147,15 +148,26 @@ export const simulate = ({
     const exited = runArgs(args.includes('--config') ? args : [...args, '--config', configFile], {
       ...environment,
       version: 'simulated',
-      begin: () => ({ ...environment, ...runtime, setCrashHandler: () => {}, setInterruptHandler: () => {} }),
+      begin: () => ({
+        ...environment,
+        ...runtime,
+        setCrashHandler: () => {},
+        setInterruptHandler: () => {},
+        finishBeforeExit: async (work) => {
+          await Promise.race([work, termination.promise]);
+        },
+      }),
     });
-    /** Ends the program as a signal does, and resolves with its exit code. */
+    /** Ends the program as SIGHUP does. It goes on while the test lets time pass. */
+    const hangUp = (): void => stopping.abort();
+    /** Ends the program as SIGTERM does, and resolves with its exit code. */
     const stop = (): Promise<number> => {
-      stopping.abort();
+      hangUp();
+      termination.resolve();
       return clock.resolve(exited);
     };
     programs.push({ stop });
-    return { exited, stop };
+    return { exited, stop, hangUp };
   };
 
   /** Starts a command without a terminal. It goes on while the test lets time pass. */
@@ -163,14 +175,14 @@ export const simulate = ({
     const out = output();
     const err = output();
     const streams = { stdin: new PassThrough().end(), stdout: out.stream, stderr: err.stream };
-    const { exited, stop } = launchProgram(args, streams as never);
+    const { exited, stop, hangUp } = launchProgram(args, streams as never);
     /** Lets time pass until the command has ended. */
     const ended = async () => ({
       exitCode: await clock.resolve(exited, 3_600_000),
       stdout: out.text().trimEnd(),
       stderr: err.text().trimEnd(),
     });
-    return { ended, stop, stdout: out.text, stderr: err.text };
+    return { ended, stop, hangUp, stdout: out.text, stderr: err.text };
   };
 
   /** Starts the console, or the command in `args`, on an emulated terminal. */

@@ -179,6 +179,7 @@ describe('after an action', () => {
       const clock = { ...systemClock, now: () => 0 };
       const withResult = createRequestVerifier(
         { cluster: () => cluster, clock },
+        'restarted',
         new AbortController().signal,
       );
       cluster = evaluateSiteWith([trafficOn('node02', { ...noRequests, unit: silentUnit })]);
@@ -203,7 +204,11 @@ describe('after an action', () => {
       const controller = new AbortController();
       const onProgress = () => controller.abort();
       const end = { outcome: 'succeeded', message: '', servesSinceMs: cluster.atMs - ms } as const;
-      await createRequestVerifier({ cluster: () => cluster, clock }, controller.signal)(end, onProgress);
+      await createRequestVerifier(
+        { cluster: () => cluster, clock },
+        'restarted',
+        controller.signal,
+      )(end, onProgress);
       return controller.signal.aborted;
     };
     expect([await waitsIfServingFor(1000), await waitsIfServingFor(4000)]).toEqual([true, false]);

@@ -3,7 +3,13 @@
  * text.
  */
 import { describe, expect, test } from 'vitest';
-import { type BalancerEntry, isAboutBackend } from '../../../src/logs/backend-events.ts';
+import {
+  addBalancerEntry,
+  type BalancerEntry,
+  drainsIn,
+  isAboutBackend,
+  newBalancerLog,
+} from '../../../src/logs/backend-events.ts';
 import { backendsAfter, entriesUntil, HAPROXY_VERSIONS } from '../../helpers/haproxy-journal.ts';
 
 /** The number of usable servers and the list of unusable ones; undefined if the backend has no problem. */
@@ -33,6 +39,17 @@ describe.each(HAPROXY_VERSIONS)('HAProxy %s', (version) => {
       expect(backendSummary(entriesUpTo(lastLine))).toBe(expected);
     },
   );
+
+  test.each([
+    ['web/spare enters drain', ['web1', 'spare']],
+    ['web/spare is going DOWN for maintenance', ['web1']],
+    ['web/web1 is UP (leaving', []],
+    ['is DOWN (leaving', []],
+  ])('after "%s", the drained servers are %j', (lastLine, expected) => {
+    const log = newBalancerLog();
+    for (const entry of entriesUpTo(lastLine)) addBalancerEntry(log, entry);
+    expect(drainsIn(log).map(({ name }) => name)).toEqual(expected);
+  });
 
   test('a server that is down has the logged failure reason', () => {
     const reasons = backendsAfter(entriesUpTo('web/web1 is DOWN')).map(({ unusable }) => unusable[0]?.reason);

@@ -159,6 +159,7 @@ export const rolloutSchema = z.object({
       place: number,
       role: roleSchema,
       state: z.enum(['waiting', 'running', 'ended', 'skipped']),
+      skipReason: z.string().optional(),
     }),
   ),
   startedAtMs: number,

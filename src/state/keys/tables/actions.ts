@@ -4,7 +4,6 @@
  * the command palette.
  */
 
-import { leftDrained } from '../../../diagnose/signals/after-actions.ts';
 import { verbPhrase } from '../../../model/actions/action-name.ts';
 import { REBOOT } from '../../../model/actions/custom-command.ts';
 import type { Verb } from '../../../model/actions/verbs.ts';
@@ -13,7 +12,7 @@ import type { PlanRequest } from '../../../model/rollout.ts';
 import { newCommandLine, withCommandLine } from '../../ad-hoc.ts';
 import { customCommandTargets, runCustomCommand } from '../../custom-commands.ts';
 import { withDialog } from '../../dialog.ts';
-import { drainRequest, hasDrainableBalancer, undrainRequest } from '../../drains.ts';
+import { drainRequest, hasDrainableBalancer, undrainRequest, undrainTargets } from '../../drains.ts';
 import { MAIN_VIEWS } from '../../main-views.ts';
 import { maintenanceDialog } from '../../maintenance.ts';
 import { type StateChange, withPlanRequest } from '../../outcome.ts';
@@ -199,9 +198,9 @@ export const RARE_ACTION_KEYS = [
     command: 'undrain',
     scopes: ['view'],
     title: 'undrain',
-    help: 'Put a server back into its load balancer, if it was drained through plasmatop. Asks first.',
+    help: 'Put a drained server back into its load balancer. Asks first, and needs the name if somebody else has drained it.',
     risk: true,
-    when: ({ cluster }) => leftDrained(cluster).length > 0,
+    when: ({ cluster }) => undrainTargets(cluster).length > 0,
     ...commandWithTarget(undrainRequest, withPlanRequest),
   },
   {

@@ -16,7 +16,7 @@ import {
 import { droppableFixDialog, fixWithoutSelectedStep, selectNextFixStep } from '../../fix-dialog.ts';
 import { olderSearch, recallCommand } from '../../input-history.ts';
 import { withPlanRequest, withUi } from '../../outcome.ts';
-import { reloadAlternative } from '../../rollouts.ts';
+import { otherCanaryRequest, reloadAlternative } from '../../rollouts.ts';
 import { editText } from '../../text-input.ts';
 import { commandWithTarget, type KeyRow } from '../binding.ts';
 import { textKeyRefusal } from '../conditions.ts';
@@ -117,6 +117,20 @@ export const DIALOG_KEYS = [
     when: (state) => reloadAlternative(state) !== undefined,
     ...commandWithTarget(
       (state) => reloadAlternative(state) ?? 'this action cannot be replaced with a reload',
+      (state, request) => withPlanRequest(withDialog(state), request),
+    ),
+  },
+  {
+    chords: ['left'],
+    command: 'shorten-canary',
+    scopes: ['confirm', 'confirm-typed'],
+    title: 'shorter wait',
+    help: 'Shorten the time for which the first instance of a rollout must work, from 30 s to 10 s or to none.',
+    footer: true,
+    when: (state) => otherCanaryRequest(state) !== undefined,
+    titleNow: ({ ui: { dialog } }) => dialog?.kind === 'confirm' && dialog.plan.canaryMs === 0 && 'full wait',
+    ...commandWithTarget(
+      (state) => otherCanaryRequest(state) ?? 'this action has no canary',
       (state, request) => withPlanRequest(withDialog(state), request),
     ),
   },

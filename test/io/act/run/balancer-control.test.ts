@@ -8,11 +8,11 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { drainServer, restoreServer } from '../../../../src/act/run/balancer-control.ts';
+import { drainServer, restoreServer, withdrawServer } from '../../../../src/act/run/balancer-control.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import type { Drain } from '../../../../src/model/drain-schema.ts';
 import { shellOn } from '../../../../src/observe/collect/shell.ts';
-import { findClient, queryServers } from '../../../../src/observe/servers/haproxy-runtime.ts';
+import { findClient, hasOldWorker, queryServers } from '../../../../src/observe/servers/haproxy-runtime.ts';
 import { createLocalConnection } from '../../../../src/observe/ssh/local-connection.ts';
 import { missingToolReason, toolPath } from '../../../helpers/tool.ts';
 import { waitFor } from '../../../helpers/wait-for.ts';
@@ -31,7 +31,7 @@ const localNode = () => {
 };
 
 /** Starts an HAProxy with the servers a and b, of which a gets the first request. Requests wait in `openResponses`. */
-const startHaproxy = async () => {
+const startHaproxy = async (optionsOfA: string) => {
   const directory = mkdtempSync(join(tmpdir(), 'haproxy-'));
   const openResponses: ServerResponse[] = [];
   const web = createServer((_, response) => openResponses.push(response)).listen(0, '127.0.0.1');
@@ -42,9 +42,9 @@ const startHaproxy = async () => {
   const file = join(directory, 'haproxy.cfg');
   writeFileSync(
     file,
-    `global\n stats socket ${socket} level admin\nlisten web\n mode http\n balance first\n bind ${front}\n server a ${address}\n server b ${address}\n`,
+    `global\n stats socket ${socket} level admin\nlisten web\n mode http\n balance first\n bind ${front}\n server a ${address} ${optionsOfA}\n server b ${address}\n${optionsOfA === 'check' ? `backend copy\n server a ${address} track web/a\n server b ${address}\n` : ''}`,
   );
-  const daemon = spawn(toolPath('haproxy') ?? 'haproxy', ['-db', '-f', file], { stdio: 'ignore' });
+  const daemon = spawn(toolPath('haproxy') ?? 'haproxy', ['-W', '-db', '-f', file], { stdio: 'ignore' });
   const ended = once(daemon, 'exit');
   onTestFinished(async () => {
     daemon.kill();
@@ -54,13 +54,13 @@ const startHaproxy = async () => {
     rmSync(directory, { recursive: true, force: true });
   });
   await waitFor(() => expect([socket, front].every(existsSync)).toBe(true));
-  return { socket, front, openResponses };
+  return { socket, front, openResponses, reload: () => daemon.kill('SIGUSR2') };
 };
 
 describe.skipIf(missingToolReason('haproxy'))('HAProxy', () => {
-  /** `hidden` is a program that the node lacks. */
-  const setUp = async (hidden = 'none') => {
-    const haproxy = await startHaproxy();
+  /** `hidden` is a program that the node lacks. With the option `check`, a second backend tracks the server a. */
+  const setUp = async (hidden = 'none', optionsOfA = '') => {
+    const haproxy = await startHaproxy(optionsOfA);
     const node = localNode();
     const lines: typeof node.shell.lines = (command, options) =>
       node.shell.lines(
@@ -80,7 +80,7 @@ describe.skipIf(missingToolReason('haproxy'))('HAProxy', () => {
     };
     const states = async (change?: string) =>
       (await queryServers(node.shell, client, change))?.map(({ admin }) => admin).join(' ');
-    await waitFor(async () => expect(await states()).toBe('ready ready'));
+    await waitFor(async () => expect(await states()).toMatch(/^ready( ready)+$/u));
     return { ...haproxy, ...node, client, drain, states };
   };
 
@@ -119,6 +119,56 @@ describe.skipIf(missingToolReason('haproxy'))('HAProxy', () => {
     expect(await drainServer(context, drain)).toEqual(untouched);
     expect(await restoreServer(context, drain, true)).toEqual(untouched);
     expect(await states()).toBe('disabled ready');
+  });
+
+  it('a server in its slow start counts as a peer, and is drained and put back', async () => {
+    const { context, drain, states } = await setUp('none', 'slowstart 60s');
+    await states('set server web/a state maint; set server web/a state ready');
+    const other = { ...drain, server: 'b' };
+    expect(await drainServer(context, other)).toEqual({ isDrained: true });
+    expect(await restoreServer(context, other, true)).toEqual({ isDrained: false });
+    expect(await drainServer(context, drain)).toEqual({ isDrained: true });
+    expect(await restoreServer(context, drain, true)).toEqual({ isDrained: false });
+    expect(await states()).toBe('ready ready');
+  });
+
+  it.each([
+    ['web', 'copy'],
+    ['copy', 'web'],
+  ])('a tracked server and its tracker are drained and put back, first in %s', async (...backends) => {
+    const { context, drain, states } = await setUp('none', 'check');
+    const drains = backends.map((backend) => ({ ...drain, backend }));
+    for (const one of drains) expect(await drainServer(context, one)).toEqual({ isDrained: true });
+    expect(await states()).toBe('drained ready drained ready');
+    for (const one of drains) expect(await restoreServer(context, one, true)).toEqual({ isDrained: false });
+    expect(await states()).toBe('ready ready ready ready');
+  });
+
+  it('after a reload, a drain waits for the request that the old worker still has', async () => {
+    const { front, openResponses, reload, shell, client, context, progress, drain } = await setUp();
+    const response = once(get({ socketPath: front, agent: false }), 'response');
+    await waitFor(() => expect(openResponses).toHaveLength(1));
+    expect(await hasOldWorker(shell, client)).toBe(false);
+    reload();
+    await waitFor(async () => {
+      expect((await queryServers(shell, client))?.map(({ sessions }) => sessions)).toEqual([0, 0]);
+    });
+    const result = drainServer(context, drain);
+    await waitFor(() => expect(progress.at(-1)).toContain('old worker'));
+    openResponses[0]?.end();
+    (await response)[0].resume();
+    expect(await result).toEqual({ isDrained: true });
+  });
+
+  it('a server is withdrawn without waiting for its open request, unless it is the last one', async () => {
+    const { front, openResponses, context, drain, states } = await setUp();
+    const response = once(get({ socketPath: front, agent: false }), 'response');
+    await waitFor(() => expect(openResponses).toHaveLength(1));
+    expect(await withdrawServer(context, drain)).toEqual({ isDrained: true });
+    expect(await withdrawServer(context, { ...drain, server: 'b' })).toMatchObject({ isLastServer: true });
+    expect(await states()).toBe('drained ready');
+    openResponses[0]?.end();
+    (await response)[0].resume();
   });
 
   it('a server that HAProxy does not know is a problem', async () => {

@@ -86,7 +86,7 @@ describe('a restart confirmed only with --yes', () => {
     );
     expect(stdout).toContain('/etc/haproxy/haproxy.cfg is newer than the running process on node01, node02');
     expect(stdout).toMatch(
-      /after a failure; node01: restarted, but it no longer listens on port 5000; not started node02/u,
+      /: node01: restarted, but it no longer listens on port 5000; node02 was not touched/u,
     );
     expect(exitCode).toBe(1);
     expect(await unitProperty('node02', 'haproxy', 'InvocationID')).toBe(invocationBefore);

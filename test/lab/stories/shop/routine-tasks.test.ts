@@ -55,7 +55,7 @@ it('an operator can do routine tasks in one console: inspect units, reload nginx
   await runFromPalette('reload nginx');
   await screen.until(/Reload nginx on 2 nodes/);
   await confirmDialog(screen);
-  await screen.until(/2 of 2 done in/);
+  await screen.until(/node0\d\s+and\s+node0\d\s+are\s+healthy/);
   const pidsAfter = await workerPids();
   expect(pidsAfter.filter((pid, index) => pid === pidsBefore[index])).toEqual([]);
   await sh('node01', `echo nonsense >${BROKEN_CONFIG}`);
@@ -67,7 +67,7 @@ it('an operator can do routine tasks in one console: inspect units, reload nginx
   await runFromPalette('reload nginx');
   await screen.until(/Reload nginx on 2 nodes/);
   await confirmDialog(screen);
-  await screen.until(/stopped after a failure.*not\s+started\s+node02/su);
+  await screen.until(/node01: .*node02\s+was\s+not\s+touched/su);
   const outcomes = () => operator.audit().filter(({ phase }) => phase === 'outcome');
   await expect.poll(outcomes).toMatchObject([
     { verb: 'reload', outcome: 'succeeded' },

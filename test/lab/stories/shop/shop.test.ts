@@ -115,7 +115,7 @@ describe('the console on a cluster without a topology file', () => {
     await onHost('node02', 'systemctl', 'kill', '-s', 'STOP', 'nginx');
     await session.until(pattern`${FIRST_STEP}thaw nginx on node02`);
     await pressAndConfirm(session, 'F', 'Fix: ');
-    await session.until(/1 step done in .*nothing is down/);
+    await session.until(/fix the cluster +nothing is down/);
     expect(await unitProperty('node02', 'nginx', 'InvocationID')).toBe(invocationId);
   });
 
@@ -196,7 +196,7 @@ describe('the console on a cluster without a topology file', () => {
 
     await session.press('/', 'etcd', 'enter', 'g');
     await pressAndConfirm(session, 'r', 'Start etcd on 2 nodes');
-    await session.until(/start etcd on 2 nodes[\s\S]*2 of 2 done in/);
+    await session.until(/start etcd on 2 nodes[\s\S]*node0\d and node0\d are healthy/);
     await session.until(healthyHeadline);
     await untilReplicated();
     // Both start together, so either may be ready first.

@@ -7,32 +7,15 @@ import { healthyPattern } from '../../../helpers/screen-text.ts';
 import {
   addDropIn,
   holdStart,
-  onHost,
   operatorWithConfig,
   operatorWithoutConfig,
   sh,
   unitProperty,
   waitForStatusHeadline,
 } from '../../hosts.ts';
+import { allowDraining, serverStatus } from './balancer.ts';
 
 const HEALTHY = healthyPattern({ nodes: 3 });
-
-const allowDraining = () => sh('node01', 'usermod -aG haproxy ops');
-
-/** Returns HAProxy's status of a web server, such as UP or DRAIN. */
-const serverStatus = async (node: string): Promise<string | undefined> => {
-  const query = 's.connect("/run/haproxy/admin.sock"); s.send(b"show stat\\n"); print(s.makefile().read())';
-  const csv = await onHost(
-    'node01',
-    'python3',
-    '-c',
-    `import socket; s = socket.socket(socket.AF_UNIX); ${query}`,
-  );
-  return csv
-    .split('\n')
-    .find((line) => line.startsWith(`web,${node},`))
-    ?.split(',')[17];
-};
 
 it('a syntax error refuses every reload and restart with its file and line, and nothing is touched', async () => {
   const operator = operatorWithoutConfig();

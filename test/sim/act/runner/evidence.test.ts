@@ -185,5 +185,7 @@ it.each<[string, string, Inspection[], string]>([
     poller.invocation = 'after';
     reply(0);
   });
-  expect(await runner.execute(plan())).toMatchObject({ outcome, message: expect.stringContaining(text) });
+  const action = await runner.execute(plan());
+  expect(action.outcome).toBe(outcome);
+  expect([action.message, ...(action.notes ?? [])]).toContainEqual(expect.stringContaining(text));
 });

@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { failedAttemptsIn } from '../../../../src/act/audit/failed-attempts.ts';
-import { failedReloadsIn, leftDrainedIn } from '../../../../src/act/audit/leftovers.ts';
+import { drainsUnderWayIn, failedReloadsIn, leftDrainedIn } from '../../../../src/act/audit/leftovers.ts';
 import { maintenanceIn } from '../../../../src/act/audit/maintenance-windows.ts';
 import { type AuditEntry, nodeOfTarget } from '../../../../src/act/audit/records.ts';
 import { RETRY_AFTER_MS } from '../../../../src/diagnose/clues/failed-attempts.ts';
@@ -67,7 +67,7 @@ describe('a drained server', () => {
   const restored = { ...entry('restart', 'iam@node01', 'succeeded'), drains: ['web/a'] };
   const unfinished = { ...restored, end: undefined };
   const leftOver = (entries: readonly AuditEntry[], isUnderWay = false) =>
-    leftDrainedIn(entries, cluster, () => isUnderWay)
+    leftDrainedIn(entries, cluster, () => isUnderWay, 'alice')
       .get('node01')
       ?.map(({ name }) => name);
 
@@ -76,10 +76,29 @@ describe('a drained server', () => {
     expect([leftOver([unfinished]), leftOver([{ ...restored, end }])]).toEqual([['web/a'], ['web/a']]);
   });
 
+  it('names the person who drained it, unless that is the operator', () => {
+    const personFor = (operator: string) =>
+      leftDrainedIn([unfinished], cluster, () => false, operator).get('node01')?.[0]?.by;
+    expect([personFor(unfinished.user.name), personFor('somebody')]).toEqual([
+      undefined,
+      unfinished.user.name,
+    ]);
+  });
+
+  it('is under way only while its console works on it', () => {
+    const namesOf = (one: AuditEntry, isUnderWay: boolean) =>
+      drainsUnderWayIn([one], cluster, () => isUnderWay).get('node01');
+    expect([namesOf(unfinished, true), namesOf(unfinished, false), namesOf(restored, true)]).toEqual([
+      ['web/a'],
+      undefined,
+      undefined,
+    ]);
+  });
+
   it('is deliberate only if the drain itself was asked for', () => {
     const drain = { ...unfinished, verb: 'drain' };
     const isDeliberate = (one: AuditEntry) =>
-      leftDrainedIn([one], cluster, () => false).get('node01')?.[0]?.isDeliberate;
+      leftDrainedIn([one], cluster, () => false, 'alice').get('node01')?.[0]?.isDeliberate;
     expect([isDeliberate(drain), isDeliberate(unfinished)]).toEqual([true, undefined]);
   });
 
@@ -89,7 +108,9 @@ describe('a drained server', () => {
   ])('is taken over by the drain of its node only if that is carried out (%s)', (outcome, expected) => {
     const { end, ...drain } = entry('drain', 'node01', outcome);
     const later = { ...drain, drains: ['web/a'], end: end && { ...end, leftDrained: ['web/a'] } };
-    expect(leftDrainedIn([unfinished, later], cluster, () => false).get('node01')).toMatchObject([expected]);
+    expect(leftDrainedIn([unfinished, later], cluster, () => false, 'alice').get('node01')).toMatchObject([
+      expected,
+    ]);
   });
 
   it('is not left over while its action runs, or after a later action has put it back', () => {

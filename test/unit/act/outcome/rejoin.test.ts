@@ -113,3 +113,16 @@ it.each([
   const end = await verify?.({ ...succeeded('recovered'), servesSinceMs: healthyMs }, () => {});
   expect(end?.servesSinceMs).toBe(servesSinceMs);
 });
+
+it('waits until nginx has stopped leaving the server out, which it does not report', async () => {
+  const cluster = smallCluster({
+    services: { app: { ports: [{ port: 80, name: 'open' }] }, haproxy: {} },
+    observations: [
+      configuredServers('node02', [poolServer('node01', { failTimeoutMs: 10_000 })]),
+      loggedServers('node02', {}),
+    ],
+  });
+  const advance = await restart({ cluster }, {});
+  expect(await advance(10_500)).toContain('fail_timeout');
+  expect(await advance(1000)).toBe('succeeded');
+});

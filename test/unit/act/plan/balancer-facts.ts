@@ -34,3 +34,17 @@ export const loggedServers = (
   const backends = unusable.length === 0 ? [] : [{ name: 'web', usable: 1, usual: 2, unusable }];
   return { kind: 'backends', node, response: [{ unit: 'haproxy.service', invocation: 'first', backends }] };
 };
+
+/** The log of the balancer on `node` says that the server of `serverNode` has been drained since `sinceMs`. */
+export const loggedDrain = (node: string, serverNode: string, sinceMs: number): Observation => {
+  const { name, hosts, ports } = poolServer(serverNode);
+  const backends = [
+    { name: 'web', usable: 1, usual: 2, unusable: [{ name, state: 'maintenance', sinceMs } as const] },
+  ];
+  const drained = [{ backend: 'web', name, sinceMs, hosts, ports }];
+  return {
+    kind: 'backends',
+    node,
+    response: [{ unit: 'haproxy.service', invocation: 'first', backends, drained }],
+  };
+};

@@ -35,7 +35,7 @@ describe('the balancers that are read before a change', () => {
     const response = [{ name: 'web/web-node02 in haproxy on node01', target, sinceMs: START_MS }];
     const drained = site({ observations: [{ kind: 'leftDrained', node: 'node02', response }] });
     expect(nodesFor(site(), 'start', 'nginx')).toEqual([]);
-    expect(nodesFor(drained, 'start', 'nginx')).toEqual(['node01']);
+    expect(nodesFor(drained, 'start', 'php-fpm')).toEqual(['node01']);
     expect(nodesFor(drained, 'start', 'nginx', 'node01')).toEqual([]);
   });
 
@@ -51,6 +51,13 @@ describe('the balancers that are read before a change', () => {
     expect(nodesWith(['app'])).toEqual(['node01', 'node02']);
     expect(nodesWith([{ service: 'app', sameNode: true }])).toEqual([]);
     expect(nodesWith([])).toEqual([]);
+  });
+
+  it('include the instances of nginx before a change of nginx itself, because one may balance over the others', () => {
+    expect(nodesFor(smallCluster({ services: { nginx: {} } }), 'restart', 'nginx')).toEqual([
+      'node01',
+      'node02',
+    ]);
   });
 
   it('are at most four of one service', () => {

@@ -3,11 +3,14 @@
 import { describe, expect, it } from 'vitest';
 import { chooseVerb } from '../../../../src/act/plan/choose-verb.ts';
 import { objectionsSinceConfirmation } from '../../../../src/act/plan/compare-plans.ts';
-import { acceptsInterruption } from '../../../../src/act/plan/drains.ts';
+import { acceptsInterruption, hasWorkingPeers } from '../../../../src/act/plan/drains.ts';
+import { fixActions } from '../../../../src/act/plan/fix-steps.ts';
+import { plannedSteps } from '../../../../src/act/plan/steps.ts';
 import type { BalancerRuntime, LiveServer } from '../../../../src/model/backends.ts';
 import type { Observation } from '../../../../src/model/observation.ts';
+import { preparationEntries } from '../../../../src/views/confirm/preparation-entries.ts';
 import { refuseConnections, START_MS } from '../../diagnose/world.ts';
-import { loggedServers, poolServer } from './balancer-facts.ts';
+import { loggedDrain, loggedServers, poolServer } from './balancer-facts.ts';
 import { planOn, type Setup, STOPPED, smallCluster } from './small-cluster.ts';
 
 const READY: LiveServer = { admin: 'ready', isUp: true };
@@ -37,8 +40,13 @@ const leftDrained = (sinceMs = START_MS, isDeliberate?: true): Observation => ({
   ],
 });
 
-const siteWith = (units: Setup['units'], observations: readonly Observation[]) =>
+const siteWith = (
+  units: Setup['units'],
+  observations: readonly Observation[],
+  responses?: Setup['responses'],
+) =>
   smallCluster({
+    responses,
     services: {
       'php-fpm': {},
       nginx: { ...LISTENER, needs: [{ service: 'php-fpm', sameNode: true }] },
@@ -78,12 +86,36 @@ describe('with the runtime API of HAProxy', () => {
     },
   );
 
-  it('a server that somebody else has drained is neither drained nor put back', () => {
-    const cluster = site(servers(DRAINED, READY));
-    expect(planOn(cluster, 'restart', 'nginx@node01').drains).toBeUndefined();
-    expect(planOn(cluster, 'undrain', 'nginx@node01').refusals).toEqual([
-      'no action is known to have left nginx on node01 drained',
+  it('a restart neither drains nor puts back a server that somebody else has drained', () => {
+    expect(planOn(site(servers(DRAINED, READY)), 'restart', 'nginx@node01').drains).toBeUndefined();
+  });
+
+  it('an undrain is refused for a server that is in service, or in maintenance', () => {
+    const refusalsWith = (live: LiveServer) =>
+      planOn(site(servers(live, READY)), 'undrain', 'php-fpm@node01').refusals;
+    const refusal = 'no load balancer is known to have php-fpm on node01 drained';
+    expect([refusalsWith(READY), refusalsWith({ admin: 'disabled', isUp: true })]).toEqual([
+      [refusal],
+      [refusal],
     ]);
+  });
+
+  it('a drain notes that an old worker of HAProxy still runs', () => {
+    const cluster = site(servers(READY, READY, { client: ['socat'], hasOldWorker: true }));
+    const plan = planOn(cluster, 'restart', 'nginx@node01');
+    expect(plan.drains).toMatchObject([{ hasOldWorker: true }]);
+    const texts = preparationEntries([plan], 'brief').map(({ text }) => text);
+    expect(texts).toEqual(['HAProxy drains node01 first.', expect.stringContaining('before a reload')]);
+  });
+
+  it.each([
+    [true, {}],
+    [false, { 'php-fpm@node02': STOPPED }],
+    [false, { 'nginx@node02': STOPPED }],
+  ])('the peers of a restarted PHP count as working: %s, with the units %j', (expected, units) => {
+    const plan = planOn(site(servers(READY, READY)), 'restart', 'php-fpm@node01');
+    const responses = refuseConnections(...Object.keys(units));
+    expect(hasWorkingPeers(siteWith(units, [], responses), plan)).toBe(expected);
   });
 
   it('the plan says why requests will fail without the rights, which also voids an earlier confirmation', () => {
@@ -150,6 +182,96 @@ describe('a server that an action has left drained', () => {
     const cluster = site(...STILL_DRAINED, leftDrained(START_MS - 86_400_000));
     expect(planOn(cluster, 'restart', 'nginx@node01').drains).toBeUndefined();
     expect(planOn(cluster, 'undrain', 'nginx@node01').drains).toHaveLength(1);
+  });
+});
+
+describe('a drain that the audit log does not know', () => {
+  const LONG_AGO_MS = START_MS - 60_000;
+  const FOREIGN = [servers(DRAINED, READY), loggedDrain('node01', 'node01', LONG_AGO_MS)];
+  const findingsOf = (...observations: readonly Observation[]) =>
+    site(...observations).findings.filter(({ kind }) =>
+      ['left-drained', 'backend-servers-down'].includes(kind),
+    );
+
+  it("is one warning about the server's instance, from the balancer's log alone", () => {
+    expect(findingsOf(loggedDrain('node01', 'node01', LONG_AGO_MS))).toMatchObject([
+      { kind: 'left-drained', role: 'warning', subjects: [{ service: 'nginx', node: 'node01' }] },
+    ]);
+  });
+
+  it('is not reported in its first seconds, nor while an action of any console works on it', () => {
+    expect(findingsOf(loggedDrain('node01', 'node01', site().atMs))).toEqual([]);
+    expect(findingsOf(...FOREIGN, { kind: 'drainsUnderWay', node: 'node01', response: [SERVER] })).toEqual(
+      [],
+    );
+  });
+
+  it.each([
+    ['nginx', 'nginx@node01'],
+    ['php-fpm', 'php-fpm@node01'],
+  ])('is ended with the name, by an undrain or a start of %s', (service, target) => {
+    const cluster = site(...FOREIGN);
+    expect(chooseVerb(cluster, 'start', [{ kind: 'instance', service, node: 'node01' }]).verb).toBe(
+      'undrain',
+    );
+    expect(planOn(cluster, 'undrain', target)).toMatchObject({
+      refusals: [],
+      drains: [{ name: SERVER, isLeftOver: true }],
+      confirmationText: service,
+    });
+  });
+
+  it('is offered for an undrain only when its peer has failed, and never by the automatic fix', () => {
+    const undrainsIn = (...failed: readonly `${string}@${string}`[]) => {
+      const units = Object.fromEntries(
+        failed.map((id) => [id, { ...STOPPED, active: 'failed', sub: 'failed' }]),
+      );
+      const cluster = siteWith(units, FOREIGN, refuseConnections(...failed));
+      expect([...fixActions(cluster)].map(({ verb }) => verb)).not.toContain('undrain');
+      // In this cluster, the HAProxy of node02 is always stopped.
+      return plannedSteps(cluster)
+        .filter(({ cause }) => !cause.includes('haproxy'))
+        .flatMap(({ action }, index) => (action?.verb === 'undrain' ? index : []));
+    };
+    expect(undrainsIn()).toEqual([]);
+    expect(undrainsIn('nginx@node02')).toEqual([0]);
+    expect(undrainsIn('php-fpm@node02')).toEqual([0]);
+    expect(undrainsIn('nginx@node02', 'php-fpm@node01')).toEqual([]);
+  });
+});
+
+describe('a deliberate drain that a reload has ended', () => {
+  const kindsIn = (...observations: readonly Observation[]) =>
+    site(...observations).findings.map(({ kind }) => kind);
+  const ENDED = [servers(READY, READY), leftDrained(START_MS - 60_000, true)];
+
+  it("is a warning, but only once the balancer's log can have shown the drain", () => {
+    expect(kindsIn(...ENDED)).toContain('drain-ended');
+    expect(kindsIn(...ENDED)).not.toContain('left-drained');
+    expect(kindsIn(leftDrained(site().atMs, true))).not.toContain('drain-ended');
+    expect(kindsIn(leftDrained(START_MS - 60_000))).not.toContain('drain-ended');
+    expect(kindsIn(...ENDED, loggedDrain('node01', 'node01', START_MS))).not.toContain('drain-ended');
+  });
+
+  it('is a hazard of a stop behind that server, and of no other', () => {
+    const hazardsOf = (target: string) => planOn(site(...ENDED), 'stop', target).hazards;
+    expect(hazardsOf('php-fpm@node01')).toEqual([`${SERVER} is no longer drained, so requests will fail`]);
+    expect(hazardsOf('php-fpm@node02')).toBeUndefined();
+  });
+
+  it('is accepted by an undrain with a plain yes', () => {
+    const plan = planOn(site(...ENDED), 'undrain', 'nginx@node01');
+    expect([plan.refusals, plan.confirmationText, plan.drains?.length]).toEqual([[], undefined, 1]);
+  });
+});
+
+it("the end of a colleague's deliberate drain needs the name", () => {
+  const target = { kind: 'instance', service: 'nginx', node: 'node01' } as const;
+  const response = [{ name: SERVER, target, sinceMs: START_MS, isDeliberate: true, by: 'bob' } as const];
+  const cluster = site(servers(DRAINED, READY), { kind: 'leftDrained', node: 'node01', response });
+  expect(planOn(cluster, 'undrain', 'nginx@node01')).toMatchObject({
+    hazards: [`bob has drained ${SERVER}, and may need it to stay out of service`],
+    confirmationText: 'nginx',
   });
 });
 
@@ -236,6 +358,12 @@ describe('a drain that the operator asks for', () => {
   it('is refused for a service that is in no pool', () => {
     expect(planOn(site(servers(READY, READY)), 'drain', 'haproxy@node01').refusals).toEqual([
       expect.stringContaining('no load balancer is known'),
+    ]);
+  });
+
+  it('does not deny that there is a balancer before that has been read', () => {
+    expect(planOn(site(), 'drain', 'php-fpm@node02').refusals).toEqual([
+      'the load balancer on node01 has not been read yet',
     ]);
   });
 

@@ -44,7 +44,7 @@ describe('the order of a rollout', () => {
     expect(plan.steps.map(({ role }) => role)).toEqual(['follower', 'follower', 'leader']);
     expect(plan.why).toBe('the leader last');
     expect(plan).toMatchObject({ gated: true, refusals: [], leftOut: [], gateMs: 120_000 });
-    expect(plan.expectedMs).toBe(108_000);
+    expect(plan).toMatchObject({ canaryMs: 30_000, expectedMs: 108_000 + 30_000 });
   });
 
   /** On all nodes but node01, chainfire is stopped or in a crash loop. */

@@ -33,7 +33,7 @@ describe('a rolling restart', () => {
     const result = await cluster.rollouts.execute(cluster.plan());
     expect(cluster.restarted).toEqual(['node02', 'node03', 'node01']);
     expect(result.state).toBe('done');
-    expect(result.message).toMatch(/^3 of 3 done in 0:\d\d$/u);
+    expect(result.message).toBe('node02, node03 and node01 are healthy');
     expect(cluster.rollouts.running()).toEqual([]);
   });
 
@@ -63,7 +63,7 @@ describe('a rolling restart', () => {
     expect(cluster.restarted).toEqual(['node02', 'node03']);
     expect(result.state).toBe('stopped');
     expect(result.message).toBe(
-      'stopped after a failure; done node02; node03: restarted, but not healthy after 30 s: down, refused; not started node01 (leader)',
+      'node03: restarted, but not healthy after 30 s: down, refused; node01 was not touched',
     );
     expect(result.steps.map(({ state }) => state)).toEqual(['ended', 'ended', 'skipped']);
   });
@@ -186,7 +186,7 @@ describe('the end of a rollout that cannot be audited', () => {
           : { ok: true },
     });
     const result = await cluster.rollouts.execute(cluster.plan());
-    expect(result.message).toMatch(/^3 of 3 done in .* \(not in the audit: the disk is full\)$/u);
+    expect(result.message).toMatch(/ are healthy \(not in the audit: the disk is full\)$/u);
     expect(cluster.reports.at(-1)).toEqual(result);
   });
 });

@@ -152,7 +152,7 @@ describe('a fix', () => {
     await fix.end('web@node03');
     expect(fix.status()).toBe(`gate: ${RECOVERING}`);
     await fix.poll();
-    expect(fix.status()).toBe('done: 2 steps done in 0:04; nothing is down');
+    expect(fix.status()).toBe('done: nothing is down');
     expect(fix.records.at(-1)).toMatchObject({ outcome: 'done', durationMs: 4000 });
     expect(fix.rollouts.running()).toEqual([]);
   });
@@ -177,12 +177,12 @@ describe('a fix', () => {
 
   it.each<[label: string, faults: Faults, outcome: ActionOutcome, status: RegExp]>([
     ['continues after a failed step that stopped nothing', TWO_FAILED, 'failed', /^running/u],
-    ['stops after a cancelled step', TWO_FAILED, 'cancelled', /^stopped: stopped after a failure/u],
+    ['stops after a cancelled step', TWO_FAILED, 'cancelled', /^stopped: .*: cancelled$/u],
     [
       'stops after a failed step that stopped a unit',
       { 'db@node02': FAILED },
       'failed',
-      /^stopped: stopped after a failure/u,
+      /^stopped: .*: failed$/u,
     ],
   ])(
     'an unsuccessful step ends a fix if the step stopped a unit or was cancelled (case: the fix %s)',
@@ -282,7 +282,7 @@ describe('a rolling restart', () => {
     const world = threeServices(ONE_FAILED);
     const rollout = await startRollout(world, world.plan('restart', WEB_INSTANCES));
     await rollout.end('web@node03', 'failed');
-    expect(rollout.status()).toMatch(/^stopped: stopped after a failure/u);
+    expect(rollout.status()).toBe('stopped: node03: failed; node01 and node02 were not touched');
   });
 
   it('the summary of a rollout names the steps that were skipped after a failure on their node', async () => {
@@ -290,7 +290,7 @@ describe('a rolling restart', () => {
     const rollout = await startRollout(world, world.plan('stop', ['web@node01', 'app@node01', 'web@node02']));
     await rollout.end('web@node01', 'failed');
     await rollout.end('web@node02');
-    expect(rollout.status()).toContain('done web@node02; web@node01: failed; not started app@node01');
+    expect(rollout.status()).toBe('stopped: web@node01: failed; app@node01 was not touched');
   });
 
   it('a rolling restart cannot be paused or resumed after an abort', async () => {
@@ -328,7 +328,9 @@ describe('a rollout without gates', () => {
       await rollout.end('app@node02');
       expect(rollout.running()).toEqual(next);
       for (const target of next) await rollout.end(target);
-      expect(rollout.status()).toMatch(outcome === 'succeeded' ? /^done: 4 of 4/u : /^stopped/u);
+      expect(rollout.status()).toMatch(
+        outcome === 'succeeded' ? /^done: 4 targets are stopped/u : /^stopped/u,
+      );
     },
   );
 });

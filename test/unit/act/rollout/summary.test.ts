@@ -10,6 +10,7 @@ import {
 } from '../../../../src/act/plan/rollout-text.ts';
 import {
   doneSummary,
+  failedSummary,
   notFixedText,
   skippedStepsText,
   stoppedSummary,
@@ -107,47 +108,47 @@ describe('the progress of a rollout', () => {
 });
 
 describe('the summary of a rollout', () => {
-  it('the summary of a stopped rollout lists at most four names and four failures', () => {
-    const summary = (rollout: Rollout): string => stoppedSummary('aborted', rollout, sixNodes.cluster());
-    expect(summary(rolloutWithProgress(restartPlan, 'succeeded', 'unverified'))).toBe(
-      'aborted; done node01, node02; node02: unverified; not started node03, node04, node05, node06',
+  it('the summary of a stopped rollout names or counts the targets that were not touched', () => {
+    const summary = (...progress: 'succeeded'[]): string =>
+      stoppedSummary('aborted', rolloutWithProgress(restartPlan, ...progress));
+    expect(summary('succeeded')).toBe('aborted; 5 targets were not touched');
+    expect(summary('succeeded', 'succeeded', 'succeeded', 'succeeded')).toBe(
+      'aborted; node05 and node06 were not touched',
     );
-    expect(summary(rolloutWithProgress(restartPlan))).toMatch(
-      /^aborted; none done; not started node01, .* and \d \w+$/u,
-    );
-    expect(
-      summary(rolloutWithProgress(restartPlan, ...WEB_INSTANCES.map(() => 'failed' as const))).match(
-        /failed/gu,
-      ),
-    ).toHaveLength(4);
   });
 
-  it('the summary of a rollout names a failed step that follows four unverified steps, and counts the omitted results', () => {
-    const rollout = rolloutWithProgress(
-      restartPlan,
-      'unverified',
-      'unverified',
-      'unverified',
-      'unverified',
-      'failed',
+  it('the summary of a failed rollout has the first failure, and counts the others', () => {
+    const unverified = ['unverified', 'unverified', 'unverified', 'unverified'] as const;
+    expect(failedSummary(rolloutWithProgress(restartPlan, ...unverified, 'failed'))).toBe(
+      'node05: failed; node06 was not touched',
     );
-    const summary = stoppedSummary('stopped after a failure', rollout, sixNodes.cluster());
-    expect(summary).toContain('node05: failed');
-    expect(summary).toContain('1 more result not shown');
+    expect(failedSummary(rolloutWithProgress(restartPlan, 'failed', 'timeout', 'failed'))).toBe(
+      'node01: failed; 2 other steps did not succeed either',
+    );
   });
 
-  it('the summary of an aborted fix gives a reason, such as "no ssh", for each target that was skipped or left out', () => {
+  it.each([
+    ['restart', 'succeeded', 'node01 and node02 are healthy'],
+    ['stop', 'succeeded', 'node01 and node02 are stopped'],
+    ['reload', 'unverified', 'node02 is done, but nothing shows the effect'],
+  ] as const)('the summary of a complete %s whose last step is %s says "%s"', (verb, outcome, text) => {
+    const plan = sixNodes.plan(verb, WEB_INSTANCES.slice(0, 2));
+    expect(doneSummary(rolloutWithProgress(plan, 'succeeded', outcome), sixNodes.cluster())).toBe(text);
+  });
+
+  it('the summary of a fix lists no steps, and its progress names the skipped ones with the reason', () => {
     const { cluster, fix, poll } = threeServices(TWO_FAILED);
     const leftOut = [{ target: targetOf('app@node01'), why: 'no ssh' }];
     const rollout = rolloutWithProgress({ ...fix(), leftOut }, 'succeeded');
     expect(skippedStepsText(rollout, rollout.steps, cluster())).toBe('');
     poll();
-    expect(stoppedSummary('aborted', rollout, cluster())).toBe(
-      'aborted; done restart web@node02; not started restart web@node03 (no longer needed); left out app@node01 (no ssh)',
+    expect(skippedStepsText(rollout, rollout.steps.slice(1), cluster())).toBe(
+      'skipped restart web@node03 (no longer needed)',
     );
-    expect(
-      doneSummary(rolloutWithProgress({ ...restartPlan, leftOut }), sixNodes.cluster(), 1000),
-    ).not.toContain('left out');
+    expect([stoppedSummary('aborted', rollout), doneSummary(rollout, cluster())]).toEqual([
+      'aborted',
+      'nothing is down',
+    ]);
   });
 
   it('an unsuccessful fix reports "something is still down" if no cause is known', () => {

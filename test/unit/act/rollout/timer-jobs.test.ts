@@ -43,7 +43,7 @@ it('a rollout stops waiting for a timer job when it is aborted, but not when it 
     },
   });
   expect((await cluster.rollouts.execute(withJobs(cluster.plan()))).message).toMatch(
-    /^aborted; node02: .*; not started node03, node01/u,
+    /^node02: .*; node03 and node01 were not touched$/u,
   );
   expect(abortFlags).toEqual([false, true]);
 });

@@ -1,0 +1,53 @@
+/** Tests that a success is the state at the end. Each fault begins while the restarted unit's ports are compared. */
+import { expect, it } from 'vitest';
+import { type RunnerSetUp, setUpRunner } from './set-up-runner.ts';
+
+type Poller = RunnerSetUp['poller'];
+
+const restartWithLateFault = async (inject: (poller: Poller) => void) => {
+  const { server, runner, plan, poller }: RunnerSetUp = await setUpRunner({
+    inspect: async () => {
+      if (poller.invocation === 'after') inject(poller);
+      return { processes: new Map(), sockets: [], lines: [] };
+    },
+  });
+  server.handle((_command, reply) => {
+    poller.invocation = 'after';
+    reply(0);
+  });
+  return runner.execute(plan());
+};
+
+it.each<[string, Partial<Poller>, string, RegExp]>([
+  ['keeps working', {}, 'succeeded', /^[^;]*$/u],
+  ['fails', { active: 'failed' }, 'not-healthy', /but fiberlb has failed/u],
+  ['is stopped', { active: 'inactive' }, 'not-healthy', /but fiberlb has stopped/u],
+  ['is started again', { invocation: 'third' }, 'not-healthy', /but fiberlb has ended and started again/u],
+  ['stops answering', { down: ['fiberlb@node02'] }, 'not-healthy', /but it is no longer healthy/u],
+  ['can no longer be polled', { on: false }, 'unknown', /no new data/u],
+])('a restart whose service %s at the last moment', async (_, fault, outcome, message) => {
+  const action = await restartWithLateFault((poller) => Object.assign(poller, fault));
+  expect(action).toMatchObject({ outcome, message: expect.stringMatching(message) });
+});
+
+it('one failed check at the last moment does not fail a restart', async () => {
+  const action = await restartWithLateFault((poller) => {
+    poller.down = ['fiberlb@node02'];
+    poller.later(() => {
+      poller.down = [];
+    });
+  });
+  expect(action.outcome).toBe('succeeded');
+});
+
+it('a success names a peer that has gone down during the action', async () => {
+  const { server, runner, plan, poller } = await setUpRunner();
+  server.handle((_command, reply) => {
+    Object.assign(poller, { invocation: 'after', down: ['fiberlb@node03'] });
+    reply(0);
+  });
+  expect(await runner.execute(plan())).toMatchObject({
+    outcome: 'succeeded',
+    message: expect.stringContaining('fiberlb on node03 has gone down meanwhile'),
+  });
+});
