@@ -13,6 +13,7 @@ import { changesOfKind, type Safety, safe, type UnitChange, unproved } from '../
 import { isOneshot } from '../../model/propagation.ts';
 import {
   ownerOfUnit,
+  portsOf,
   requiredBy,
   serviceByName,
   serviceByUnit,
@@ -20,7 +21,7 @@ import {
 } from '../../model/topology/graph.ts';
 import { isJoinStep } from '../../model/topology/join-steps.ts';
 import { isDatabase } from '../../model/topology/replication.ts';
-import type { Step, UnitName } from '../../model/topology.ts';
+import type { Service, Step, UnitName } from '../../model/topology.ts';
 import {
   BOOT_MAX_MS,
   hasFailed,
@@ -39,12 +40,25 @@ import type { NodeFacts } from './affected-units.ts';
 import type { ChangeSet } from './changes.ts';
 import { isPassive } from './unit-names.ts';
 
+/**
+ * Whether the unit is a container that has ended, and shows no sign of being a server. A health check is no such sign,
+ * because a job inherits it from its image. The policy `on-failure` permits only the repeat of a failed run.
+ */
+const isEndedContainerJob = (unit: UnitFacts, service: Service | undefined): boolean => {
+  const { container } = unit;
+  if (container?.startedMs === undefined || !(isInactive(unit) || hasFailed(unit))) return false;
+  const hasPort = container.ports.length + (service ? service.ports.length + portsOf(service).length : 0) > 0;
+  const mayRestart = container.startsAtBoot || (container.hasRestartPolicy && unit.exitCode !== 0);
+  return !hasPort && !mayRestart;
+};
+
 /** Whether the unit runs a command that ends. A service may be a one-shot unit too, which only starts something else. */
 export const isOneShotUnit = ({ topology, snapshot, settings }: NodeFacts, name: UnitName): boolean => {
   if (stepByName(topology, name) !== undefined) return true;
   const service = serviceByUnit(topology, name);
   const unit = unitIn(snapshot, name);
   if (unit?.triggers?.some((trigger) => trigger.unit.endsWith('.timer'))) return true;
+  if (unit !== undefined && isEndedContainerJob(unit, service)) return true;
   // Every unit that is watched only because of an action is a system job, even a daemon.
   if (service?.job && !service.system) return !isPassive(name);
   const startsService =

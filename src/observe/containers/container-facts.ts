@@ -52,10 +52,14 @@ const endOf = ({ exitCode, error, wasOomKilled }: Container): Omit<State, 'activ
   return { result: exitCode === 0 ? 'success' : 'exit-code', exitCode, execMainCode: 1 };
 };
 
-/** Docker does not say whether somebody has stopped a container, but its policy or its exit code may show that. */
+/**
+ * Docker does not say whether somebody has stopped a container. Its policy proves nothing about an error code, because
+ * any `docker kill`, even with HUP, turns the policy off. It only tells the SIGKILL of a slow stop from another one.
+ */
 const endedState = (container: Container): State => {
   const { error, exitCode, wasOomKilled } = container;
-  const wasStopped = ORDERLY_EXITS.includes(exitCode) || (restartsAlways(container) && !wasOomKilled);
+  const wasKilledByStop = exitCode === SIGNAL_EXIT + SIGKILL && restartsAlways(container) && !wasOomKilled;
+  const wasStopped = ORDERLY_EXITS.includes(exitCode) || wasKilledByStop;
   return wasStopped && error === ''
     ? { ...STOPPED, exitCode, execMainCode: 1 }
     : { active: 'failed', sub: 'failed', ...endOf(container) };

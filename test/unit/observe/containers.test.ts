@@ -25,49 +25,7 @@ import {
   withSnapshot,
   worldWithTopology,
 } from '../diagnose/world.ts';
-
-const ago = (seconds: number): string => new Date(START_MS - seconds * 1000).toISOString();
-
-const RUNNING = {
-  ...{
-    id: 'a'.repeat(64),
-    name: '/web',
-    image: 'shop:1',
-    path: '/app/serve',
-    argumentCount: 0,
-    created: ago(600),
-  },
-  ...{
-    status: 'running',
-    pid: 40,
-    exitCode: 0,
-    error: '',
-    started: ago(500),
-    finished: '0001-01-01T00:00:00Z',
-  },
-  ...{ restarts: 0, policy: 'no', memory: 0 },
-};
-const EXITED = { status: 'exited', pid: 0, finished: ago(5) };
-const AT_ONCE = { ...EXITED, started: ago(6) };
-const PORT = { bindings: { '80/tcp': [{ HostIp: '', HostPort: '8080' }] } };
-
-const outputOf = (...lines: readonly string[]): string =>
-  [
-    'plasmatop:containers',
-    ...lines,
-    'plasmatop:clock',
-    START_MS / 1000,
-    NODE_CLOCK_MS / 1000,
-    'plasmatop:usage',
-    'plasmatop:end',
-  ].join('\n');
-
-const containerWith = (overrides: object) => {
-  const reading = parseInspection(outputOf(JSON.stringify({ ...RUNNING, ...overrides })));
-  const [container] = reading.kind === 'read' ? reading.containers : [];
-  if (container === undefined) throw new Error('the container was not read');
-  return container;
-};
+import { AT_ONCE, containerWith, EXITED, outputOf, PORT, RUNNING } from './inspected-container.ts';
 
 const TOPOLOGY = {
   ...topologyFromYaml('name: host\nservices: [{ name: web, unit: docker/web }]'),
@@ -105,6 +63,9 @@ it.each([
     'health check fails: curl: (7) refused',
   ],
   [{ ...EXITED, exitCode: 1 }, 'failed, exit 1, no restart policy'],
+  // After `docker kill -s HUP`, Docker no longer applies the policy.
+  [{ ...EXITED, exitCode: 1, policy: 'always' }, 'failed, exit 1'],
+  [{ ...EXITED, exitCode: 137, policy: 'always' }, 'stopped'],
   [{ ...EXITED, exitCode: 137 }, 'killed by SIGKILL (exit 137)'],
   [{ ...EXITED, exitCode: 137, oom: true, memory: 64 * 1024 ** 2 }, '64 MiB'],
   [{ ...EXITED, ...PORT }, 'stopped, no restart policy'],
