@@ -10,6 +10,7 @@ configuration: apache
 configTest:
   # Debian's apache2 fails without the environment that apachectl sets.
   program: apache2?ctl|httpd
+  # apachectl also creates the run folders.
   args: [-t]
   options: [-f, -d, -D]
   packaged: { apache2: /usr/sbin/apachectl -t }

@@ -13,6 +13,7 @@ keepsOldConfiguration: true
 configTest:
   program: haproxy
   args: [-c]
+  onlyReads: true
   options: [-f, -C, -L]
   # A list of files follows.
   unless: ' -- '

@@ -8,6 +8,7 @@ interchangeable: true
 logsMissingPages: true
 configuration: nginx
 keepsOldConfiguration: true
+# The test creates the pid file and the temporary folders, and gives those folders to the configured user.
 configTest:
   program: nginx
   args: [-t]

@@ -6,5 +6,6 @@ toleratesRestart: true
 configTest:
   program: sshd
   args: [-t]
+  onlyReads: true
   options: [-f, -h, -o]
   packaged: { ssh: /usr/sbin/sshd -t }

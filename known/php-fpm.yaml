@@ -9,6 +9,7 @@ runsApplications: true
 # A reload ends the open requests, and with an invalid configuration also the server.
 configTest:
   program: php-fpm[0-9.]*
+  # The test creates the error log, and writes to it.
   args: [-t]
   options: [-y, --fpm-config, -c, -p, --prefix]
   packaged:

@@ -246,7 +246,7 @@ const actionsText = ({
 }: KnownSoftware): string | undefined =>
   [
     configTest &&
-      `Its configuration is tested with ${code(configTest.args.join(' '))} before a reload or restart.`,
+      `Its configuration is tested with ${code(configTest.args.join(' '))} before a reload or restart${configTest.onlyReads ? '' : ', but only after the confirmation'}.`,
     keepsOldConfiguration &&
       'A reload needs no typed name, because it keeps its old configuration after an error.',
     toleratesRestart &&

@@ -3,7 +3,7 @@ import * as z from 'zod';
 import type { Shape } from './schema.ts';
 import type { TextSchema, ValueSchemas } from './topology-blocks.ts';
 
-/** Builds the schema of a test that is known to be harmless. `pattern` is the schema of a regular expression. */
+/** Builds the schema of a test. `pattern` is the schema of a regular expression. */
 export const configTestBlock = ({ text, block }: ValueSchemas, pattern: TextSchema) =>
   block({
     /** Matches the whole file name of the program in the unit's `ExecStart=`, which also runs the test. */
@@ -14,6 +14,8 @@ export const configTestBlock = ({ text, block }: ValueSchemas, pattern: TextSche
     options: z.array(text),
     /** Matches the command line of a unit whose configuration depends on arguments that cannot be passed on. */
     unless: pattern.exactOptional(),
+    /** The test changes nothing on the node, so it may run before the confirmation and in a dry run. */
+    onlyReads: z.boolean().exactOptional(),
     /** By the name of the unit: the command that results for Debian's package, which the sudoers files allow. */
     packaged: z.record(z.string(), text).exactOptional(),
   });
@@ -23,8 +25,11 @@ export const configTestResultSchema = z.object({
   unit: z.string(),
   /** The InvocationID of the run beside which the test ran. */
   invocation: z.string().optional(),
-  state: z.enum(['passed', 'failed', 'not-run']),
-  /** The command that has passed, the program's error with its file and line, or why the test did not run. */
+  /** A `pending` test may change the node, and so runs only after the confirmation. */
+  state: z.enum(['passed', 'failed', 'not-run', 'pending']),
+  /** The command that has passed or is pending, the program's error with its file and line, or why it did not run. */
   detail: z.string(),
+  /** Only for a `pending` test: the command as it will be sent. */
+  argv: z.array(z.string()).optional(),
 });
 export type ConfigTestResult = Shape<typeof configTestResultSchema>;

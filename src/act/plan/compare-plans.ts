@@ -83,11 +83,13 @@ const newlyUndrained = (current: Plan, confirmed: Plan): readonly string[] => {
   return [...unconfirmed, ...obstacles].map((reason) => `${reason}: check the plan again`);
 };
 
-/** Reports a configuration test that had passed when the plan was confirmed, and cannot run now. */
+/** Reports a configuration test that had passed or was promised when the plan was confirmed, and cannot run now. */
 const newlyUntested = (current: Plan, confirmed: Plan): readonly string[] =>
   (current.configTests ?? [])
     .filter(({ state }) => state === 'not-run')
-    .filter(({ unit }) => confirmed.configTests?.some((one) => one.unit === unit && one.state === 'passed'))
+    .filter(({ unit }) =>
+      confirmed.configTests?.some((one) => one.unit === unit && ['passed', 'pending'].includes(one.state)),
+    )
     .map(({ unit, detail }) => `the configuration of ${unit} could not be tested again: ${detail}`);
 
 /** Returns one sentence for each objection; empty if the confirmation still holds. */

@@ -3,6 +3,7 @@
 import { unitLabel } from '../../model/actions/action-name.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { ConfigTestResult } from '../../model/config-test.ts';
+import type { NodeName } from '../../model/inventory.ts';
 import { unitOn } from '../../model/lookup.ts';
 import { changesOfKind, type PlannedChange, type UnitChange } from '../../model/planned-change.ts';
 import { isUp } from '../../model/unit-state.ts';
@@ -22,11 +23,13 @@ export const configTestsOf = (
 ): readonly ConfigTestResult[] =>
   changesOfKind(changes, 'restart', 'reload').flatMap((change) => configTestOf(cluster, change) ?? []);
 
+/** Describes a test that has failed, or could not run. */
+export const configTestProblem = (node: NodeName, { unit, state, detail }: ConfigTestResult): string =>
+  `the configuration of ${unitLabel(unit)} on ${node} ${state === 'failed' ? 'has an error' : 'could not be tested'}: ${detail}`;
+
 /** Refuses to apply a configuration that has failed its test. For a reboot, that is a hazard instead. */
 export const configTestRefusals = (cluster: Cluster, changes: readonly PlannedChange[]): readonly string[] =>
   changesOfKind(changes, 'restart', 'reload').flatMap((change) => {
     const result = change.origin === 'reboot' ? undefined : configTestOf(cluster, change);
-    return result?.state === 'failed'
-      ? `the configuration of ${unitLabel(change.unit)} on ${change.node} has an error: ${result.detail}`
-      : [];
+    return result?.state === 'failed' ? configTestProblem(change.node, result) : [];
   });

@@ -28,6 +28,7 @@ import { isIdleAction, touchedUnits } from '../plan/conflicts.ts';
 import { planAction } from '../plan/plan.ts';
 import { acceptingUnread } from '../plan/unchecked.ts';
 import { claimAction } from './claim.ts';
+import { runPendingTests } from './config-tests.ts';
 import { checkWithFreshResults, readingLimit, withoutExpiry } from './fresh-results.ts';
 import { NOT_SENT, performAction } from './perform.ts';
 import { policyObjections } from './policy.ts';
@@ -96,7 +97,7 @@ const invocationsOf = ({ facts }: Cluster, plan: Plan): Readonly<Record<UnitName
     }),
   );
 
-/** Returns the fields of an intent record about the tests that have just run, and about the servers to be drained. */
+/** Returns the fields of an intent record about the tests that have just run or run next, and about the servers to be drained. */
 const preparationFields = (cluster: Cluster, { changes, drains }: Plan) => {
   const configTests = configTestsOf(cluster, changes);
   return {
@@ -297,24 +298,34 @@ export const createRunner = (options: RunnerOptions) => {
     if (signal.aborted) return NOT_SENT;
     if (lateObjections.length > 0) return refusal(lateObjections);
 
+    const tests = configTestsOf(options.cluster(), plan.changes);
     const claim = await claimAction(options, plan, {
       intent: intentRecord(execution),
       objections: (override) => replan(plan, { ...request, ...override }, id).objections,
       checkAgain,
     });
     if (!claim.ok) return refusal(claim.objections);
-    const end = await performAction(options, plan, connection, {
-      ...pick(request, 'onOutput', 'awaitsJobEnd', 'canary'),
-      signal,
-      terminate: execution.termination.signal,
+    const testEnd = await runPendingTests(clock, plan, connection, {
+      tests,
       input: password?.input,
-      comparisons,
+      signal,
       checkAgain,
-      onSend: () => {
-        execution.hasSent = true;
-      },
-      onChange: (change) => update(execution, change),
+      onProgress: (message) => update(execution, { message }),
     });
+    const end =
+      testEnd ??
+      (await performAction(options, plan, connection, {
+        ...pick(request, 'onOutput', 'awaitsJobEnd', 'canary'),
+        signal,
+        terminate: execution.termination.signal,
+        input: password?.input,
+        comparisons,
+        checkAgain,
+        onSend: () => {
+          execution.hasSent = true;
+        },
+        onChange: (change) => update(execution, change),
+      }));
     if (end.outcome === 'failed') options.password?.requireVerification(connection.node);
 
     const auditResult = await audit.write(outcomeRecord(execution, end, startedAtMs));

@@ -204,7 +204,7 @@ export const actionCommands = {
     [],
     [
       ['plasmatop reload fiberlb --dry-run', 'show the order: one node at a time, until one fails'],
-      ['plasmatop reload fiberlb@node02 --dry-run', 'only test the configuration'],
+      ['plasmatop reload fiberlb@node02 --dry-run', 'show the plan, and change nothing'],
     ],
   ),
   start: verbCommand(

@@ -76,7 +76,7 @@ const knownSchema = strict({
   limitations: lineSchema.exactOptional(),
   /** What the titles of its processes say about its role and its faults. They apply to the units named in `units`. */
   titles: titleRulesBlock(VALUE_SCHEMAS, SETTING_SCHEMAS.regularExpression).exactOptional(),
-  /** The harmless test of its configuration files. With false, an operator's file turns off the shipped one. */
+  /** The test of its configuration files. With false, an operator's file turns off the shipped one. */
   configTest: z
     .union([z.literal(false), configTestBlock(VALUE_SCHEMAS, SETTING_SCHEMAS.regularExpression)])
     .exactOptional(),

@@ -1,6 +1,7 @@
 /**
  * Lets programs test their configuration before an action reloads or restarts them. Only tests that `known/` describes
- * are run, because some others do harm. They run as root, because a failure without root proves nothing.
+ * are run, because some others do harm. They run as root, because a failure without root proves nothing. Unless a test only
+ * reads, the collector merely prepares its command, which `act/run/config-tests.ts` sends after the confirmation.
  */
 
 import type { Plan } from '../../model/action.ts';
@@ -100,14 +101,28 @@ const readUnitCommand = async (shell: NodeShell, unit: UnitName): Promise<UnitCo
     : "the unit's arguments are not known";
 };
 
-type Outcome = Pick<ConfigTestResult, 'state' | 'detail'>;
+type Outcome = Pick<ConfigTestResult, 'state' | 'detail' | 'argv'>;
 
 const notRun = (detail: string): Outcome => ({ state: 'not-run', detail });
 
 /** A shell reports these codes for a program that it cannot run, or that a signal has ended. sshd's own code is 255. */
 const isShellExitCode = (code: number): boolean => code >= 126 && code < 255;
 
-const runTest = async (
+/** Sends a test that sudo permits. `input` is its password. A pass has no `detail`. Never rejects. */
+export const runTestCommand = async (
+  shell: NodeShell,
+  { argv, input }: { readonly argv: Command; readonly input?: string | undefined },
+): Promise<Outcome> => {
+  const result = await shell.run(argv, { timeoutMs: TIMEOUT_MS, maxBytes: MAX_OUTPUT_BYTES, input });
+  if (!result.ok) return notRun(result.failure.detail);
+  if (result.exitCode === 0) return { state: 'passed', detail: '' };
+  const output = `${result.stderr}\n${result.stdout}`.replace(/^sudo: unable to resolve host .*/mu, '');
+  const detail = configurationError(output) ?? `exit ${result.exitCode}`;
+  const hasRun = !isShellExitCode(result.exitCode) && !/^sudo(?:-rs)?: /u.test(detail);
+  return hasRun ? { state: 'failed', detail } : notRun(detail);
+};
+
+const prepareOrRunTest = async (
   shell: NodeShell,
   unit: UnitName,
   test: ConfigTest,
@@ -119,14 +134,10 @@ const runTest = async (
   if (command === undefined) return notRun('the unit starts its program in an unusual way');
   const permitted = await asRoot(shell, command, access);
   if ('problem' in permitted) return notRun(permitted.problem);
-  const limits = { timeoutMs: TIMEOUT_MS, maxBytes: MAX_OUTPUT_BYTES };
-  const result = await shell.run(permitted.argv, { ...limits, input: permitted.input });
-  if (!result.ok) return notRun(result.failure.detail);
-  if (result.exitCode === 0) return { state: 'passed', detail: command.join(' ') };
-  const output = `${result.stderr}\n${result.stdout}`.replace(/^sudo: unable to resolve host .*/mu, '');
-  const detail = configurationError(output) ?? `exit ${result.exitCode}`;
-  const hasRun = !isShellExitCode(result.exitCode) && !/^sudo(?:-rs)?: /u.test(detail);
-  return hasRun ? { state: 'failed', detail } : notRun(detail);
+  const detail = command.join(' ');
+  if (!test.onlyReads) return { state: 'pending', detail, argv: permitted.argv };
+  const outcome = await runTestCommand(shell, permitted);
+  return outcome.state === 'passed' ? { ...outcome, detail } : outcome;
 };
 
 /** A custom command is not tested for, because it may be the one that corrects the files. */
@@ -147,7 +158,7 @@ export const configTestsCollector = defineCollector({
       // A unit that is down has nothing to lose.
       if (test === undefined || !isRunning(facts)) continue;
       const outcome = rootAccess
-        ? await runTest(shell, unit, test, rootAccess)
+        ? await prepareOrRunTest(shell, unit, test, rootAccess)
         : notRun('the console is read-only');
       // The command is that of the old unit file, so a pass may be about other files than the next start reads.
       const isOutdated = outcome.state === 'passed' && facts?.needsReload;

@@ -16,16 +16,24 @@ const testEntries = (plans: readonly Plan[], detail: Detail): readonly Entry[] =
   const results = plans.flatMap(({ target: { node }, configTests = [] }) =>
     configTests.map((result) => ({ ...result, node })),
   );
-  const { passed = [], 'not-run': notRun = [], failed = [] } = Object.groupBy(results, ({ state }) => state);
+  const {
+    passed = [],
+    pending = [],
+    'not-run': notRun = [],
+    failed = [],
+  } = Object.groupBy(results, ({ state }) => state);
   const commands =
     detail === 'full' ? `: ${sentenceList([...new Set(passed.map((one) => one.detail))])}` : '.';
   const passedText = `The configuration test passes on ${nodesOf(passed)}${commands}`;
+  const pendingCommands = sentenceList([...new Set(pending.map((one) => one.detail))]);
+  const pendingText = `After the confirmation, ${pendingCommands} runs first. An error stops the action.`;
   const notRunTexts = [...Map.groupBy(notRun, (one) => one.detail)].map(
     ([reason, group]) =>
       `The configuration of ${sentenceList([...new Set(group.map(({ unit }) => unitLabel(unit)))])} on ${nodesOf(group)} is not tested: ${reason}.`,
   );
   return [
     ...optionalEntry('test', passed.length > 0 && failed.length === 0 ? passedText : undefined, 'ok'),
+    ...optionalEntry('test', pending.length > 0 && failed.length === 0 ? pendingText : undefined),
     ...labelledEntries('test', notRunTexts, 'degraded'),
   ];
 };

@@ -60,8 +60,9 @@ it('an operator can do routine tasks in one console: inspect units, reload nginx
   expect(pidsAfter.filter((pid, index) => pid === pidsBefore[index])).toEqual([]);
   await sh('node01', `echo nonsense >${BROKEN_CONFIG}`);
   await runFromPalette('reload nginx');
-  await screen.until(/Refused: the configuration of nginx on node01 has an error.*broken\.conf:2/su);
-  await screen.press('esc');
+  await screen.until(/Reload nginx on 2 nodes.*nginx -t runs first/su);
+  await confirmDialog(screen);
+  await screen.until(/the configuration of nginx on node01 has an error/u);
   await onHost('node01', 'rm', BROKEN_CONFIG);
   await addDropIn('node01', 'nginx', '[Service]\nExecReload=\nExecReload=/bin/false');
   await runFromPalette('reload nginx');
@@ -72,6 +73,7 @@ it('an operator can do routine tasks in one console: inspect units, reload nginx
   await expect.poll(outcomes).toMatchObject([
     { verb: 'reload', outcome: 'succeeded' },
     { verb: 'reload', outcome: 'succeeded' },
+    { target: 'nginx@node01', outcome: 'refused', message: expect.stringContaining('broken.conf:2') },
     { verb: 'reload', target: 'nginx@node01', outcome: 'failed' },
   ]);
   expect(await workerPids()).toEqual(pidsAfter);

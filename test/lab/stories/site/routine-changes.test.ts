@@ -36,6 +36,24 @@ it('a syntax error refuses every reload and restart with its file and line, and 
   }
 });
 
+it('nginx is tested only after the yes, and the audit log has the test', async () => {
+  const operator = operatorWithoutConfig();
+  const folderOwner = () => sh('node02', 'stat -c %U /var/lib/nginx/body');
+  // Without this line, `nginx -t` gives the temporary folders to nobody.
+  await sh('node02', "sed -i '/^user /d' /etc/nginx/nginx.conf");
+  const { stdout } = await operator.run('reload', 'nginx@node02', '--dry-run');
+  expect(stdout).toContain('/usr/sbin/nginx -t runs first');
+  expect(await folderOwner()).toBe('www-data');
+
+  await sh('node02', "echo 'access_log /missing/access.log;' >/etc/nginx/conf.d/log.conf");
+  await operator.run('reload', 'nginx@node02', '--yes');
+  expect(operator.audit()).toMatchObject([
+    { phase: 'intent', configTests: [{ state: 'pending', argv: ['sudo', '-n', '/usr/sbin/nginx', '-t'] }] },
+    { phase: 'outcome', outcome: 'refused', message: expect.stringContaining('/missing/access.log') },
+  ]);
+  expect(await folderOwner()).toBe('nobody');
+});
+
 it('a rolling restart warns without the rights to drain, and fails no request with them', async () => {
   const operator = operatorWithoutConfig();
   const restart = async (flag: string) =>

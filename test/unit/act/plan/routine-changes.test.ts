@@ -32,13 +32,16 @@ describe('a configuration test', () => {
       expect(planOn(cluster, 'restart', 'nginx@node01').refusals).toEqual([]);
   });
 
-  it('voids the confirmation if it had passed, and cannot run again', () => {
-    const planWith = (state: ConfigTestResult['state']) =>
-      planOn(nginxWith(tested('nginx', state)), 'reload', 'nginx@node01');
-    expect(objectionsSinceConfirmation(planWith('passed'), planWith('not-run'), 0).join()).toContain(
-      'could not be tested again',
-    );
-  });
+  it.each(['passed', 'pending'] as const)(
+    'voids the confirmation if it was %s, and cannot run now',
+    (confirmedState) => {
+      const planWith = (state: ConfigTestResult['state']) =>
+        planOn(nginxWith(tested('nginx', state)), 'reload', 'nginx@node01');
+      expect(objectionsSinceConfirmation(planWith(confirmedState), planWith('not-run'), 0).join()).toContain(
+        'could not be tested again',
+      );
+    },
+  );
 
   it('is a hazard of a reboot if it has failed', () => {
     const plan = planOn(nginxWith(tested('nginx', 'failed')), 'run', 'node01', { customCommand: REBOOT });
