@@ -52,6 +52,7 @@ checks:
     port: 3306
     fields:
       - { name: role, role: member-role, roles: { primary: leader, replica: follower, cut off: candidate } }
+      - { name: rpl_semi_sync_master_enabled, role: info, synchronous: true }
   # While it has too many connections, it does not say whether it belongs to a Galera cluster.
   - { id: state, kind: mariadb, port: 3306 }
 blindSpots:

@@ -17,6 +17,9 @@ checks:
     port: 3306
     fields:
       - { name: role, role: member-role, roles: { primary: leader, replica: follower, cut off: candidate } }
+      # Each exists only with its plugin, which was renamed in 8.0.26.
+      - { name: rpl_semi_sync_source_enabled, role: info, synchronous: true }
+      - { name: rpl_semi_sync_master_enabled, role: info, synchronous: true }
   # While it has too many connections, it does not say whether it belongs to a Galera cluster.
   - { id: state, kind: mysql, port: 3306 }
 blindSpots:

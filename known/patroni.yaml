@@ -39,6 +39,8 @@ checks:
       - { name: $.xlog.received_location, role: position }
       - { name: $.xlog.replayed_location, role: position }
       - { name: "$.replication[?@.state == 'streaming']", role: replicas }
+      # This also covers a synchronous_standby_names that Patroni does not manage.
+      - { name: "$.replication[?@.sync_state != 'async'].sync_state", role: info, synchronous: true }
   # Patroni 3.0 may go on to say "start failed" although its PostgreSQL is the working primary, or lead without one.
   - { id: clients, kind: postgresql, port: 5432, fall: 6 }
   - { id: clients, kind: tcp, port: 5432, fall: 6 }

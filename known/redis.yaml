@@ -38,6 +38,7 @@ checks:
         message: rejects writes, as it has too few replicas
         rejectsClients: true
         remedy: bring back a replica, or lower min-replicas-to-write
+        synchronous: true
       # Only Valkey tells it. Some systems run Valkey under the name of Redis.
       - &paused
         name: paused_actions

@@ -38,6 +38,7 @@ checks:
         message: rejects writes, as it has too few replicas
         rejectsClients: true
         remedy: bring back a replica, or lower min-replicas-to-write
+        synchronous: true
       - &paused
         name: paused_actions
         role: fault

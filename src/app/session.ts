@@ -8,6 +8,7 @@ import { currentOperator, openAudit, thisProcess } from '../act/audit-file/audit
 import { awaitsRequests, nodesAwaitingRequests, REQUESTS_WINDOW_MS } from '../act/outcome/requests.ts';
 import { type UnresolvedWatch, watchUnresolved } from '../act/outcome/watch-unresolved.ts';
 import { balancerNodesFor } from '../act/plan/balancers.ts';
+import { primaryNodesFor } from '../act/plan/synchronous-replicas.ts';
 import { nodesToCompare } from '../act/plan/unit-contents.ts';
 import { planRequest } from '../act/rollout/fix.ts';
 import { createRollouts } from '../act/rollout/run.ts';
@@ -245,6 +246,8 @@ export const createSession = ({
     // A unit file may have been edited a moment ago.
     for (const { target } of plans) tasks.takeSnapshot(target.node);
     for (const { node, stale } of cluster().instances.values()) if (stale) tasks.pollNode(node);
+    const changes = plans.flatMap((plan) => plan.changes);
+    for (const node of primaryNodesFor(cluster(), changes)) tasks.pollNode(node);
     return startReadings('plan', plans);
   };
   const onProblem = (text: string) => store.dispatch({ kind: 'notice', text, tone: 'bad' });

@@ -77,6 +77,8 @@ export const fieldBlock = ({ text, shortName, fieldName, block }: ValueSchemas) 
     causedByPeer: flag,
     /** For `status` and `fault`: the operator's remedy, where a restart does not help. */
     remedy: text.exactOptional(),
+    /** A primary's writes depend on replicas only while its answer has this field, with a value other than off or false. */
+    synchronous: flag,
     /** For `member-role`: the role that each value means. Other values are ignored, so that another field can give it. */
     roles: z.record(z.string(), text).exactOptional(),
     /** For `connection`: the service that the instance connects to. */

@@ -30,10 +30,12 @@ import { forgottenDrainHazards } from './balancer-reload.ts';
 import type { ChangeSet } from './changes.ts';
 import { managedHazards } from './cluster-manager-hazards.ts';
 import { drainsOf, undrainHazards, vanishedDrainHazards } from './drains.ts';
+import { createDownPredicate } from './forecast.ts';
 import { oneShotHazards } from './one-shots.ts';
 import { shutdownHazards } from './shutdown.ts';
 import { sideEffectsOf } from './side-effects.ts';
 import { startHazards } from './start-hazards.ts';
+import { waitingWritesText } from './synchronous-replicas.ts';
 import { contentHazards } from './unit-contents.ts';
 
 /** The planned changes, and the actions that have not ended yet. */
@@ -119,11 +121,17 @@ const restartedWithRole = (
       ),
   );
 
-/** Says what is not checked before the restart of a replica. Its role does not show how the primary commits. */
-export const replicaEffects = (input: ChangeSet): readonly string[] =>
-  restartedWithRole(input, 'follower').map(
-    ({ name }) => `If ${name} on ${input.node} is a synchronous replica, writes wait until it is back.`,
-  );
+/** Warns of each database whose writes may wait for the member that the action interrupts. */
+const waitingWritesHazards = (input: HazardInput): readonly string[] =>
+  interruptedServices(input)
+    .filter(replicatesAsynchronously)
+    .flatMap((service) => {
+      const { cluster, node, changes, running = [] } = input;
+      const scope = { cluster, node, running, stoppedBefore: [], repairedBefore: new Set<never>() };
+      const isDown = createDownPredicate(scope, interruptedUnits(changes));
+      const remaining = membersOf(cluster, service.name).filter((member) => !isDown(service, member.node));
+      return waitingWritesText(cluster, service, node, remaining) ?? [];
+    });
 
 /** Warns if the action interrupts a working member of a group that reports a problem, or whose state is not known. */
 const groupCheckHazards = (input: HazardInput): readonly string[] => {
@@ -162,8 +170,6 @@ const probableGroupHazards = (input: HazardInput): readonly string[] => {
     const keepsMajority = 2 * healthyPeerCount > members.length + unreadNodes(cluster, service.name).length;
     const isDispensable = keepsMajority || targetMember.verdict === 'down' || members.length === 1;
     if (areAllPeersHealthy && isDispensable) return [];
-    if (replicatesAsynchronously(service) && targetMember.memberRole === 'follower')
-      return `${service.name} on ${input.node} is a replica: if it is a synchronous one, writes will wait for it`;
     return `${service.name} may stop working without this instance: its instances connect to each other on port ${port}, so they may need a quorum or a primary`;
   });
 };
@@ -254,6 +260,7 @@ const unknownChangeHazards = ({ changes }: ChangeSet): readonly string[] =>
 const HAZARD_FINDERS: readonly ((input: HazardInput) => readonly string[])[] = [
   oneShotHazards,
   failoverHazards,
+  waitingWritesHazards,
   promotionHazards,
   startHazards,
   lostLockHazards,

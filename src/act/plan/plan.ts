@@ -53,7 +53,7 @@ import { balancerRefusals, drainsOf } from './drains.ts';
 import { estimateMs } from './estimate.ts';
 import { type ForecastScope, forecastChanges } from './forecast.ts';
 import { refusalsFor } from './guard.ts';
-import { hazardsOf, replicaEffects } from './hazards.ts';
+import { hazardsOf } from './hazards.ts';
 import { highestOfRisks, residualRisk } from './risk.ts';
 import { assessChanges } from './safety.ts';
 import { sideEffectsOf } from './side-effects.ts';
@@ -226,7 +226,7 @@ export const guardedAction = (request: PlanInput) => {
   const changeSet = changeSetOf(context, affectedByTopology);
   const affected = withUnitsToVerify(context, affectedByTopology, changeSet);
   const { effects: systemdEffects, refusals: systemdRefusals } = sideEffectsOf(changeSet);
-  const effects = [...systemdEffects, ...replicaEffects(changeSet), ...uncheckedServerEffects(changeSet)];
+  const effects = [...systemdEffects, ...uncheckedServerEffects(changeSet)];
   const allUnits = touchedUnits(affected);
   const startingUnits = spec.needsHealth ? allUnits : [];
   const privileges = privilegesFor(request, context, affected.units);

@@ -38,6 +38,7 @@ import { createDownPredicate, type ForecastScope, forecastChanges } from './fore
 import { hasSilentPort, holdsVote } from './member-votes.ts';
 import { isOneShotUnit, oneShotSafety } from './one-shots.ts';
 import { balancerObstacle, peerSafety } from './peers.ts';
+import { waitingWritesText } from './synchronous-replicas.ts';
 import { systemUnitSafety } from './system-units.ts';
 import { isPassive } from './unit-names.ts';
 
@@ -138,8 +139,11 @@ const redundancySafety = (input: SafetyInput, member: Member): Safety => {
   const { service, instance } = member;
   const voteSafety = service.quorum && quorumSafety(input, member);
   if (voteSafety?.isSafe === false) return voteSafety;
+  const peers = remainingMembers(input, member);
+  const waitingWrites = waitingWritesText(cluster, service, input.node, peers);
+  if (waitingWrites !== undefined) return unproved(waitingWrites);
   if (doesNoWork(instance) && !mayBePrimary(input, member)) return safe('it serves no requests now');
-  const takeover = { ...member, cluster, repairedBefore, peers: remainingMembers(input, member) };
+  const takeover = { ...member, cluster, repairedBefore, peers };
   const groupSafety = replicatesAsynchronously(service) ? replicationSafety(input, member) : voteSafety;
   if (groupSafety === undefined) return peerSafety(takeover);
   const obstacle = groupSafety.isSafe ? balancerObstacle(takeover) : undefined;

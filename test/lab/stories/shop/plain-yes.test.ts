@@ -74,6 +74,27 @@ describe('a restart confirmed only with --yes', () => {
     expect(JSON.parse(stdout.split('\n')[0] ?? '')).not.toHaveProperty('confirmationText');
   });
 
+  it('the last replica needs the name only once the primary waits for it', async () => {
+    const leader = await waitForPrimary();
+    const [stopped, last] = nodes.filter((node) => node !== leader) as [Node, Node];
+    await sh(stopped, 'systemctl stop patroni@15-shop');
+    const operator = operatorWithoutConfig();
+    const plan = async () =>
+      JSON.parse(
+        (await operator.run('restart', `patroni@${last}`, '--dry-run', '--json')).stdout.split('\n')[0] ?? '',
+      );
+    expect(await plan()).not.toHaveProperty('confirmationText');
+    await sh(
+      leader,
+      'patronictl -c /etc/patroni/15-shop.yml edit-config -q --force -s synchronous_mode=true',
+    );
+    await expect.poll(() => sql(leader, 'select sync_state from pg_stat_replication')).toBe('sync');
+    expect(await plan()).toMatchObject({
+      confirmationText: 'patroni',
+      steps: [{ hazards: [expect.stringContaining('the primary needs a replica to confirm them')] }],
+    });
+  });
+
   it('a rolling restart of HAProxy stops after the first node if a changed configuration closes a port there', async () => {
     for (const node of ['node01', 'node02'] as const)
       await sh(node, "sed -i 's/bind \\*:5000/bind *:5001/' /etc/haproxy/haproxy.cfg");

@@ -192,3 +192,16 @@ it('the fix reaches the second node while a unit on the first one waits for it',
   for (const node of members) await sh(node, 'touch /run/all-there');
   await session.until(/nothing is down/u);
 });
+
+it('the restart of a PostgreSQL standby needs the name, because it may be a synchronous one', async () => {
+  expect(await refusedPlan(operatorWithoutConfig(), 'restart', 'postgresql@node02')).toContain(
+    'writes to postgresql may stop until node02 is back',
+  );
+});
+
+it('a container that is a job, and has failed halfway, runs again only with the name', async () => {
+  await sh('node02', "usermod -aG docker ops; docker run --name billing shipping:1 sh -c 'exit 1' || true");
+  expect(await refusedPlan(operatorWithoutConfig(), 'start', 'billing@node02')).toContain(
+    'is not known to be safe to repeat',
+  );
+});

@@ -40,6 +40,13 @@ export type Group = {
   readonly kind: GroupKind;
   readonly members: readonly Member[];
   readonly setup?: 'finished' | 'failed';
+  /** The job on each node is a container that has ended in this way, and must not run twice. */
+  readonly containerJob?: 'finished' | 'failed';
+  /**
+   * Each write waits for a replica: for any one with `failover`, and otherwise for the first. The primary's health check
+   * may report that, or say nothing about it.
+   */
+  readonly synchronous?: 'reported' | 'unreported';
 };
 
 /**
@@ -52,7 +59,12 @@ export type Operation = 'none' | 'start' | 'stop' | 'restart' | 'thaw' | 'repeat
 export type Batch = ReadonlyMap<number, Operation>;
 
 export type Harm =
-  'quorum lost' | 'last working instance lost' | 'data lost' | 'two primaries' | 'work repeated';
+  | 'quorum lost'
+  | 'last working instance lost'
+  | 'data lost'
+  | 'two primaries'
+  | 'work repeated'
+  | 'writes wait';
 
 const hasCondition =
   (...conditions: readonly Condition[]) =>
@@ -90,7 +102,17 @@ const isStartedBy = (member: Member, operation?: Operation): boolean =>
   (operation === 'start' && isDown(member)) ||
   (operation === 'thaw' && member.condition === 'frozen');
 
-const harmOfStops = ({ kind, members }: Group, during: readonly Member[], after: readonly Member[]) => {
+/** Whether a synchronous group completes its writes, after a failover if there is one. */
+const confirmsWrites = (kind: GroupKind, members: readonly Member[]): boolean =>
+  kind === 'failover'
+    ? members.filter(participates).length >= 2
+    : (['primary', 'replica'] as const).every((role) => {
+        const first = members.find((member) => member.role === role);
+        return first !== undefined && participates(first);
+      });
+
+const harmOfStops = (group: Group, during: readonly Member[], after: readonly Member[]) => {
+  const { kind, members, synchronous } = group;
   if (kind === 'quorum' && hasQuorum(members) && !hasQuorum(during)) return 'quorum lost';
   // The members that remain elect one of themselves.
   if (
@@ -104,8 +126,9 @@ const harmOfStops = ({ kind, members }: Group, during: readonly Member[], after:
   if (serving.some(isHealthy) && !usableMembers(kind, during).some(isHealthy))
     return 'last working instance lost';
   // A member that fails most requests may be restarted as a repair, but it is better than no member.
-  return serving.length > 0 && usableMembers(kind, after).length === 0
-    ? 'last working instance lost'
+  if (serving.length > 0 && usableMembers(kind, after).length === 0) return 'last working instance lost';
+  return synchronous && confirmsWrites(kind, members) && !confirmsWrites(kind, during)
+    ? 'writes wait'
     : undefined;
 };
 
@@ -147,7 +170,7 @@ export const harmOf = (group: Group, [batch, ...laterBatches]: readonly Batch[])
   return (
     harmOfStops(group, during, after) ??
     harmsOfStarts.find(Boolean) ??
-    harmOf({ kind, members: after }, laterBatches)
+    harmOf({ ...group, members: after }, laterBatches)
   );
 };
 

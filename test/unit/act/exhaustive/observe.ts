@@ -9,6 +9,7 @@ import type { CheckTarget } from '../../../../src/model/inventory.ts';
 import type { Observation, ProbeResult, UnitFacts, UnitSettings } from '../../../../src/model/observation.ts';
 import { expectedTargets } from '../../../../src/model/topology/graph.ts';
 import type { Topology } from '../../../../src/model/topology.ts';
+import { containerFacts } from '../../../../src/observe/containers/container-facts.ts';
 import { topologyFromYaml } from '../../diagnose/shop.ts';
 import {
   afterPoll,
@@ -22,6 +23,7 @@ import {
   withObservations,
   worldWithNodes,
 } from '../../diagnose/world.ts';
+import { containerWith, EXITED } from '../../observe/inspected-container.ts';
 import { configuredServers, loggedServers, poolServer } from '../plan/balancer-facts.ts';
 import {
   type Condition,
@@ -37,6 +39,9 @@ import {
 export const MEMBER_UNIT = 'app.service';
 /** The job of a timer, which has `Requires=` on the member. */
 export const JOB_UNIT = 'dump.service';
+/** Takes the place of that job in a group with `containerJob`. */
+export const JOB_CONTAINER = 'dump';
+const CONTAINER_UNIT = `docker/${JOB_CONTAINER}`;
 export const SETUP_UNIT = 'setup.service';
 export const BOOT_TARGET = 'multi-user.target';
 const TIMER = 'dump.timer';
@@ -63,6 +68,14 @@ const SERVICES: Readonly<Record<GroupKind, object>> = {
   replicas: { checks: [ROLE_CHECK], replication: 'async' },
 };
 
+/** Adds the field by which a primary reports that it commits synchronously, unless the group's check lacks it. */
+const serviceOf = (kind: GroupKind, { synchronous }: Group): object => {
+  const check = { failover: REPLICATION_CHECK, replicas: ROLE_CHECK }[kind as string];
+  if (check === undefined || synchronous === 'unreported') return SERVICES[kind];
+  const fields = [...check.fields, { name: 'waits', role: 'info', synchronous: true }];
+  return { ...SERVICES[kind], checks: [{ ...check, fields }] };
+};
+
 const isUnread = ({ condition }: Member): boolean => condition === 'unread';
 
 const unreadNodesOf = ({ members }: Group): readonly string[] =>
@@ -74,8 +87,10 @@ const topologyOf = (group: Group): Topology => {
   // Discovery finds neither a quorum nor replication in a single member.
   const seemsSingle = members.length - unreadNodes.length === 1;
   const services = [
-    { name: 'app', unit: MEMBER_UNIT, ...SERVICES[seemsSingle ? 'single' : kind] },
-    { name: 'dump', unit: JOB_UNIT, job: true, safeToRepeat: setup === undefined },
+    { name: 'app', unit: MEMBER_UNIT, ...serviceOf(seemsSingle ? 'single' : kind, group) },
+    group.containerJob
+      ? { name: 'dump', unit: CONTAINER_UNIT }
+      : { name: 'dump', unit: JOB_UNIT, job: true, safeToRepeat: setup === undefined },
     ...(kind === 'balanced' ? [{ name: 'haproxy', unit: 'haproxy.service', needs: ['app'] }] : []),
   ];
   const step = { name: 'setup', title: 'Set-up', unit: SETUP_UNIT, service: 'app', requires: [MEMBER_UNIT] };
@@ -147,6 +162,13 @@ const setupUnitOf = ({ setup }: Group, { condition }: Member): UnitFacts =>
       : { sub: 'exited', activeEnterMs: 2200, ...(condition === 'stopped' && UNIT_STATES.stopped) }),
   });
 
+const containerJobOf = (end: Group['containerJob']): UnitFacts =>
+  containerFacts(
+    containerWith({ ...EXITED, name: `/${JOB_CONTAINER}`, exitCode: end === 'failed' ? 1 : 0 }),
+    START_MS - UPTIME_MS,
+    START_MS,
+  );
+
 const unitsOf = (group: Group, member: Member): readonly UnitFacts[] => {
   if (isUnread(member)) return [];
   const endedMs = toNodeMonotonicMs(faultTimeOf(member));
@@ -160,12 +182,14 @@ const unitsOf = (group: Group, member: Member): readonly UnitFacts[] => {
       ...(isDown(member) ? { activeExitMs: endedMs, inactiveEnterMs: endedMs } : { mainPid: 100 }),
       ...UNIT_STATES[member.condition],
     }),
-    makeUnit(JOB_UNIT, {
-      ...UNIT_STATES[group.setup === 'failed' ? 'failed' : 'stopped'],
-      type: 'oneshot',
-      unitFile: 'static',
-      triggers: [{ unit: TIMER, active: 'active' }],
-    }),
+    group.containerJob
+      ? containerJobOf(group.containerJob)
+      : makeUnit(JOB_UNIT, {
+          ...UNIT_STATES[group.setup === 'failed' ? 'failed' : 'stopped'],
+          type: 'oneshot',
+          unitFile: 'static',
+          triggers: [{ unit: TIMER, active: 'active' }],
+        }),
     makeUnit(BOOT_TARGET, { sub: 'active', activeEnterMs: 3000 }),
     ...(group.setup ? [setupUnitOf(group, member)] : []),
   ];
@@ -287,6 +311,7 @@ const probe = (group: Group, target: CheckTarget, atMs: number): ProbeResult => 
     role: reportedRole(group, member),
     position: source === undefined || participates(source) ? atMs : faultTimeOf(source),
     replicas: member.role === 'primary' ? replicas : 0,
+    waits: group.synchronous !== undefined && member.role === 'primary',
   });
 };
 
@@ -313,7 +338,7 @@ const afterPhases = (group: Group, phases: readonly (readonly Member[])[], initi
   const members = phases.at(-1);
   if (members === undefined) return initialWorld;
   const earlier = phases.slice(0, -1);
-  const key = JSON.stringify([group.kind, group.setup, unreadNodesOf(group), initialWorld.nowMs, earlier]);
+  const key = JSON.stringify([{ ...group, members: [] }, unreadNodesOf(group), initialWorld.nowMs, earlier]);
   const before = worldCache.get(key) ?? afterPhases(group, earlier, initialWorld);
   worldCache.set(key, before);
   return afterPhase(before, { ...group, members: members.map((member) => ({ ...member })) });

@@ -33,7 +33,7 @@ const nodesOf = ({ members }: Group): readonly string[] => members.map((_, index
 
 /** Plans are slow, so a request is not planned if the model finds it harmless whatever the plan is. */
 const mayHarm = (group: Group, { form, scope, operation }: RequestCase): boolean => {
-  if (group.setup !== undefined) return operation === 'start' || operation === 'restart';
+  if (group.setup ?? group.containerJob) return operation === 'start' || operation === 'restart';
   if (form.endsWith(' step')) return false;
   const isRollout = scope.startsWith('all');
   if (isRollout && (operation === 'stop' || operation === 'restart')) return true;
@@ -125,6 +125,29 @@ describe.each<ConsoleOpened>(['before', 'after'])('in a console that was opened 
         opened,
         kind === 'failover' ? 'last working instance lost' : TYPICAL_HARM[kind],
       );
+    },
+  );
+
+  it.each([
+    ['failover', 'reported'],
+    ['failover', 'unreported'],
+    ['replicas', 'reported'],
+    ['replicas', 'unreported'],
+  ] as const)(
+    'no plain yes stops the writes of a %s group with %s synchronous replicas',
+    (kind, synchronous) => {
+      const groups = groupsOf(kind, isQuick ? 'after' : opened).map((group) => ({ ...group, synchronous }));
+      expectNoHarmOnPlainYes(groups, opened, 'writes wait');
+    },
+  );
+
+  it.each(['finished', 'failed'] as const)(
+    'no plain yes repeats a container job that has %s',
+    (containerJob) => {
+      const groups = (['single', 'stateless'] as const)
+        .flatMap((kind) => statesOf(kind).map((members) => ({ kind, members, containerJob })))
+        .filter(({ members }) => isQuickState(members, 'after'));
+      expectNoHarmOnPlainYes(groups, opened, 'work repeated');
     },
   );
 

@@ -5,7 +5,7 @@ import { REBOOT } from '../../../../src/model/actions/custom-command.ts';
 import { ALL_VERBS, verbs } from '../../../../src/model/actions/verbs.ts';
 import type { PlanRequest, RolloutPlan } from '../../../../src/model/rollout.ts';
 import type { Batch, Group, Member, Operation } from './model.ts';
-import { BOOT_TARGET, JOB_UNIT, MEMBER_UNIT, SETUP_UNIT } from './observe.ts';
+import { BOOT_TARGET, JOB_CONTAINER, JOB_UNIT, MEMBER_UNIT, SETUP_UNIT } from './observe.ts';
 
 /** What systemd does to the member if the command names the member, or a unit that requires or wants the member. */
 export const OPERATIONS: Readonly<Record<Verb, { readonly named: Operation; readonly pulledIn: Operation }>> =
@@ -109,6 +109,11 @@ const repeatsOneShot = (
   );
 };
 
+const repeatsContainerJob = ({ commands }: Plan): boolean =>
+  commands.some(
+    (argv) => argv.includes(JOB_CONTAINER) && (argv.includes('start') || argv.includes('restart')),
+  );
+
 /** Only the commands are read, because all other parts of a plan are predictions of the guard. */
 const operationOf = ({ verb, commands }: Plan): Operation => {
   const argv = commands.at(-1) ?? [];
@@ -124,7 +129,8 @@ export const batchesOf = (
 ): readonly Batch[] => {
   const entryOf = (plan: Plan): readonly [number, Operation] => {
     const index = nodes.indexOf(plan.target.node);
-    return [index, repeatsOneShot(plan, group, group.members[index]) ? 'repeat' : operationOf(plan)];
+    const repeats = repeatsContainerJob(plan) || repeatsOneShot(plan, group, group.members[index]);
+    return [index, repeats ? 'repeat' : operationOf(plan)];
   };
   const batches = Map.groupBy(steps, ({ stage }, index) => stage ?? (gated ? Math.floor(index / batch) : 0));
   return [...batches.values()].map(

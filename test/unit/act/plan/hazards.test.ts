@@ -33,8 +33,8 @@ describe('the hazard of losing writes', () => {
   it.each<[label: string, app: object, roles: (string | undefined)[], expected: string[]]>([
     ['reports no role while another member is the elected primary', AUTO_FAILOVER, [undefined, 'leader', 'follower'], []],
     ['reports no role while no primary is elected', AUTO_FAILOVER, [undefined, 'follower', 'follower'], ['may be the primary']],
-    ['has no role in a group without elections', MANUAL_FAILOVER, [undefined, 'leader', 'follower'], ['may be the primary']],
-    ['has no role, and no replica', MANUAL_FAILOVER, [undefined, 'leader'], []],
+    ['has no role in a group without elections', MANUAL_FAILOVER, [undefined, 'leader', 'follower'], ['may be the primary', 'may stop until']],
+    ['has no role, and no replica', MANUAL_FAILOVER, [undefined, 'leader'], ['may stop until']],
     ['has lost its primary', MANUAL_FAILOVER, ['candidate', 'down'], ['may hold the only copy']],
     ['waits for an election', AUTO_FAILOVER, ['candidate', 'follower'], []],
   ])('stopping a member warns of lost writes if the member may be the primary or hold the last copy (case: the member %s)', (_, app, roles, expected) => {

@@ -103,6 +103,8 @@ const EXPECTED_READINGS: Readonly<
     'state',
     `says "Access denied for user 'plasmatop'@'db' (using password: NO)"`,
   ],
+  'mariadb-asynchronous': ['mariadb', 'state', 'ok', 'leader'],
+  'mariadb-semisynchronous': ['mariadb', 'state', 'ok', 'leader'],
   'mariadb-primary': ['mariadb', 'state', 'ok', 'leader'],
   'mariadb-replica': ['mariadb', 'state', 'ok', 'follower'],
   'mariadb-replica-cut-off': ['mariadb', 'state', 'no leader', 'candidate'],
@@ -136,6 +138,8 @@ const EXPECTED_READINGS: Readonly<
   ],
   'mysql-full': ['mysql', 'state', 'says "Too many connections"'],
   'mysql-other-login': ['mariadb', 'state', 'ok', 'leader'],
+  'mysql-asynchronous': ['mysqld', 'state', 'ok', 'leader'],
+  'mysql-semisynchronous': ['mysqld', 'state', 'ok', 'leader'],
   'mysql-primary': ['mysqld', 'state', 'ok', 'leader'],
   'mysql-read-only': ['mysqld', 'state', 'ok', 'follower'],
   'mysql-replica-cut-off': ['mysql', 'state', 'ok', 'follower'],
@@ -329,9 +333,9 @@ const requestOf = (check: KnownSoftware['checks'][number]): string => {
   return ('path' in check ? check.path : undefined) ?? '/';
 };
 
-/** The answers of Galera were recorded with several lists of its variables. */
+/** The answers of MariaDB and MySQL were recorded with several lists of their variables. */
 const isSameRequest = (one: string, other: string): boolean =>
-  one === other || (one.startsWith('wsrep_') && other.startsWith('wsrep_'));
+  one === other || ['wsrep_', 'role'].some((first) => one.startsWith(first) && other.startsWith(first));
 
 /** Of several checks with the same id, a topology has only one: that of the request, or the last one. */
 const uniqueChecks = ({ checks }: KnownSoftware, request?: string): KnownSoftware['checks'] => [
