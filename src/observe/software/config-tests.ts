@@ -56,7 +56,8 @@ export const testCommand = (test: ConfigTest, { unit, path, line }: UnitCommand)
   return command.every((word) => PLAIN_WORD.test(word)) ? command : undefined;
 };
 
-const WARNING = /^.{0,60}\b(?:warn|warning|notice)\b|^AH00558/iu;
+/** nginx praises the syntax before it reports a file that it cannot open. */
+const NO_ERROR = /^.{0,60}\b(?:warn|warning|notice)\b|^AH00558| syntax is ok$/iu;
 const LOCATION = /\/[^\s:]{1,300}:\d|\bline \d/u;
 /** The time, the level and the process id with which nginx, HAProxy and PHP-FPM begin an error. */
 const PREFIX =
@@ -66,7 +67,7 @@ const PREFIX =
 export const configurationError = (output: string): string | undefined => {
   const lines = linesOf(output)
     .map((line) => line.slice(0, 2 * ERROR_CHARS).trim())
-    .filter((line) => line !== '' && !WARNING.test(line));
+    .filter((line) => line !== '' && !NO_ERROR.test(line));
   const index = Math.max(
     0,
     lines.findIndex((line) => LOCATION.test(line)),

@@ -43,6 +43,12 @@ it.each([
   expect(configurationError(output)).toBe(expected);
 });
 
+it('an error of nginx is found after the line that calls the syntax ok', () => {
+  const error = 'open() "/no/x.log" failed (2: No such file or directory)';
+  const output = `nginx: the configuration file /etc/nginx/nginx.conf syntax is ok\n2027/01/04 18:13:19 [emerg] 7#7: ${error}`;
+  expect(configurationError(output)).toBe(error);
+});
+
 it('an error has no control characters', () => {
   expect(configurationError('a\u001b[2Jb in /etc/a.conf:1')).not.toContain('\u001b');
 });

@@ -29,7 +29,7 @@ it('a syntax error refuses every reload and restart with its file and line, and 
     const changedAt = await unitProperty(node, unit, 'StateChangeTimestampMonotonic');
     for (const verb of ['reload', 'restart']) {
       const { exitCode, stdout } = await operator.run(verb, `${unit}@${node}`, '--confirm', unit);
-      expect(stdout).toMatch(new RegExp(`^refused: .*${file}(?::|: line )${line}\\b`, 'mu'));
+      expect(stdout).toMatch(new RegExp(`^refused(?: after \\S+)?: .*${file}(?::|: line )${line}\\b`, 'mu'));
       expect(exitCode).toBe(2);
     }
     expect(await unitProperty(node, unit, 'StateChangeTimestampMonotonic')).toBe(changedAt);
