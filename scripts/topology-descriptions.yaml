@@ -199,6 +199,7 @@ fields:
   rejectsClients: If true, an unhealthy value means that the instance rejects clients or writes.
   causedByPeer: If true, an unhealthy value is caused by another member of the group.
   remedy: The advice that is shown as the next step, instead of a restart.
+  synchronous: If true, a primary's writes depend on replicas only while its answer has this field, with a value other than off or false.
   roles: For member-role, a mapping from the program's own values to roles such as leader and follower.
   service: For connection, the service to which the instance connects.
   unit: For info, what the number counts, such as VMs.

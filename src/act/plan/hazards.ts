@@ -170,6 +170,9 @@ const probableGroupHazards = (input: HazardInput): readonly string[] => {
     const keepsMajority = 2 * healthyPeerCount > members.length + unreadNodes(cluster, service.name).length;
     const isDispensable = keepsMajority || targetMember.verdict === 'down' || members.length === 1;
     if (areAllPeersHealthy && isDispensable) return [];
+    // `waitingWritesHazards` decides about a replica in a group without elections.
+    if (replicatesAsynchronously(service) && !service.quorum && targetMember.memberRole === 'follower')
+      return [];
     return `${service.name} may stop working without this instance: its instances connect to each other on port ${port}, so they may need a quorum or a primary`;
   });
 };

@@ -46,7 +46,9 @@ const healthyValue = (field: BodyField, { memberRole, size }: MemberReport): Jso
 
 const healthyFields = (fields: readonly BodyField[], member: MemberReport): Values =>
   Object.fromEntries(
-    fields.flatMap((field) => (field.role === 'fault' ? [] : [[field.name, healthyValue(field, member)]])),
+    fields.flatMap((field) =>
+      field.role === 'fault' || field.synchronous ? [] : [[field.name, healthyValue(field, member)]],
+    ),
   );
 
 /** The healthy answer of a service that reports values in a protocol other than HTTP. */

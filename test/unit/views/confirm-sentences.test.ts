@@ -89,7 +89,7 @@ it('a database has a primary and replicas in every line of its plan', () => {
   const text = [rolling.why, ...linesOf(cluster, rolling, 'full'), ...linesOf(cluster, stop, 'full')].join(
     '\n',
   );
-  expect(text).toMatch(/the primary last.*node01 \(replica\) .*node02 \(primary\).*node01 is a replica/su);
+  expect(text).toMatch(/the primary last.*node01 \(replica\) .*node02 \(primary\).*waits for this replica/su);
   expect(text).not.toMatch(/leader|follower|need a quorum/u);
 });
 
