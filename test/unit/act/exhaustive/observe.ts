@@ -253,6 +253,7 @@ const preConfirmationObservations = (node: string, member: Member, atMs: number)
       unitSettings(MEMBER_UNIT, !isDown(member), { RequiredBy: [JOB_UNIT] }),
       unitSettings(JOB_UNIT, false, { Requires: [MEMBER_UNIT], Type: ['oneshot'], TriggeredBy: [TIMER] }),
       unitSettings(TIMER, true, {}),
+      unitSettings(CONTAINER_UNIT, false, {}),
       unitSettings(SETUP_UNIT, false, { Requires: [MEMBER_UNIT], Type: ['oneshot'] }),
       unitSettings(BOOT_TARGET, true, { Wants: [MEMBER_UNIT] }),
     ],
