@@ -17,6 +17,7 @@ import { type InstanceId, instanceId, type NodeName } from '../../model/inventor
 import { instancesOfTarget, isSshUp, membersOf, passesChecks } from '../../model/lookup.ts';
 import { interruptedUnits } from '../../model/planned-change.ts';
 import { sentenceList } from '../../model/text/phrases.ts';
+import { serviceByName } from '../../model/topology/graph.ts';
 import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import { votesAmong } from '../../model/votes.ts';
@@ -27,6 +28,7 @@ import {
   worsenedRequestsText,
 } from '../outcome/requests.ts';
 import { rejectingPool } from '../plan/balancers.ts';
+import { balancerObstacle } from '../plan/peers.ts';
 
 /** The state of the cluster that the gate compares with. */
 export type Baseline = {
@@ -329,4 +331,27 @@ export const unrepairedObjection = (
   const pool = rejectingPool(cluster, faultyInstance);
   const fault = pool === undefined ? reasonText(faultyInstance.reason) : `${pool} does not use it yet`;
   return `waiting for ${faultyInstance.service} on ${faultyInstance.node}: ${fault}`;
+};
+
+/**
+ * Returns what the `due` steps wait for while a balancer is not seen to use a `finished` target again. Its access log
+ * is read only every few seconds, and the guard would refuse the next step on the older reading.
+ */
+export const unusedServerObjection = (
+  cluster: Cluster,
+  finished: readonly ActionTarget[],
+  due: readonly Plan[],
+): string | undefined => {
+  const finishedInstances = finished.flatMap((target) => instancesOfTarget(cluster, target));
+  const interruptedInstances = due.flatMap(({ target, changes }) =>
+    instancesWithUnits(cluster, target.node, interruptedUnits(changes)),
+  );
+  const [obstacle] = interruptedInstances.flatMap((instance) => {
+    const service = serviceByName(cluster.topology, instance.service);
+    const peers = membersOf(cluster, instance.service).filter((one) => !interruptedInstances.includes(one));
+    if (service === undefined || !peers.some((peer) => finishedInstances.includes(peer))) return [];
+    return balancerObstacle({ cluster, service, instance, peers, repairedBefore: new Set() }) ?? [];
+  });
+  const isAccepted = due.every(({ confirmationText }) => confirmationText !== undefined);
+  return obstacle === undefined || isAccepted ? undefined : `waiting for the load balancer: ${obstacle}`;
 };

@@ -1,7 +1,7 @@
 /** Tests whether the instance on node02 counts as a substitute for the one on node01. HAProxy runs on node01. */
 
 import { describe, expect, it } from 'vitest';
-import { unrepairedObjection } from '../../../../src/act/rollout/health-gate.ts';
+import { unrepairedObjection, unusedServerObjection } from '../../../../src/act/rollout/health-gate.ts';
 import { doesNoWork } from '../../../../src/diagnose/health/serving.ts';
 import type { PoolServer } from '../../../../src/model/backends.ts';
 import type { Observation } from '../../../../src/model/observation.ts';
@@ -90,6 +90,21 @@ describe('unknown software', () => {
 });
 
 describe('behind a load balancer', () => {
+  it('a rollout waits until the access log shows that its last target gets requests again', () => {
+    const next = planOn(smallCluster(balanced([BOTH, ALL_UP])), 'restart');
+    const objectionAt = (quietMs: number, step = next) =>
+      unusedServerObjection(
+        smallCluster(balanced([BOTH, ALL_UP, rate('node01', 4), rate('node02', 2, quietMs)])),
+        [{ kind: 'instance', service: 'app', node: 'node02' }],
+        [step],
+      );
+    expect(objectionAt(10_000)).toContain('sends no requests to node02');
+    expect([objectionAt(0), objectionAt(10_000, { ...next, confirmationText: 'app' })]).toEqual([
+      undefined,
+      undefined,
+    ]);
+  });
+
   // biome-ignore format: one case in a line
   it.each<[string, Observation[], RegExp]>([
     ['is in the same backend', [BOTH, ALL_UP], /^safe: .*both are behind haproxy on node01 \(web\)/u],
