@@ -8,6 +8,7 @@
  */
 
 import { isRefusing } from '../../diagnose/health/check-verdict.ts';
+import { servesNobody } from '../../diagnose/health/rollup.ts';
 import { canTakeOver } from '../../diagnose/health/serving.ts';
 import { concurrentLeadersOf } from '../../diagnose/health/split.ts';
 import { evaluateEffects, isWorseCapabilityStatus } from '../../diagnose/impact/capabilities.ts';
@@ -34,7 +35,8 @@ import {
   type UnitChange,
 } from '../../model/planned-change.ts';
 import { sentenceList } from '../../model/text/phrases.ts';
-import { requiredBy, serviceByName } from '../../model/topology/graph.ts';
+import { allDependencies, requiredBy, serviceByName } from '../../model/topology/graph.ts';
+import { replicatesAsynchronously } from '../../model/topology/replication.ts';
 import {
   hasSeveralUnits,
   hasUnit,
@@ -112,10 +114,56 @@ const unitsDownElsewhere = (scope: ForecastScope, units: readonly UnitName[]): S
   return unitsByNode;
 };
 
+/** Whether the loss of `other` makes the interruption of `service` more dangerous, beyond the outage that it is itself. */
+const isRelatedTo = ({ topology }: Cluster, service: Service, other: ServiceName): boolean =>
+  service.name === other ||
+  service.sameNode?.includes(other) === true ||
+  // A group may need the other service to elect a leader.
+  ((service.quorum !== undefined || replicatesAsynchronously(service)) &&
+    allDependencies(topology, service.name).includes(other));
+
+/**
+ * Leaves out the services that other actions take down entirely, unless they are related to one of `units`. Such an
+ * outage is the cost of those actions, and would otherwise be charged to every action that runs meanwhile. A service
+ * that they only weaken stays in, because two interruptions that are each harmless may be an outage together.
+ */
+const withoutUnrelatedOutages = (
+  { cluster, node }: ForecastScope,
+  units: readonly UnitName[],
+  elsewhere: StoppedUnitsByNode,
+): StoppedUnitsByNode => {
+  const ownServices = units.flatMap((unit) => serviceAt(cluster, node, unit) ?? []);
+  const unitsWhere = (matches: (service: ServiceName | undefined) => boolean): StoppedUnitsByNode =>
+    new Map(
+      [...elsewhere].map(([other, names]) => [
+        other,
+        names.filter((name) => matches(serviceAt(cluster, other, name)?.name)),
+      ]),
+    );
+  const services = [...elsewhere].flatMap(([other, names]) =>
+    names.flatMap((name) => serviceAt(cluster, other, name)?.name ?? []),
+  );
+  const outages = [...new Set(services)]
+    .filter((name) => !ownServices.some((service) => isRelatedTo(cluster, service, name)))
+    .filter((name) => {
+      const { during } = forecastStop(
+        cluster,
+        unitsWhere((service) => service === name),
+      );
+      const state = during.services.get(name);
+      return state !== undefined && servesNobody(during, state);
+    });
+  return unitsWhere((service) => service === undefined || !outages.includes(service));
+};
+
 /** Returns all units that are down while the action interrupts `units`, by node. */
-const unitsDownDuring = (scope: ForecastScope, units: readonly UnitName[]): StoppedUnitsByNode => {
+const unitsDownDuring = (
+  scope: ForecastScope,
+  units: readonly UnitName[],
+  elsewhere = unitsDownElsewhere(scope, units),
+): StoppedUnitsByNode => {
   const stoppedUnits = scope.stoppedBefore.flatMap(({ changes }) => interruptedUnits(changes));
-  return new Map([...unitsDownElsewhere(scope, units), [scope.node, [...units, ...stoppedUnits]]]);
+  return new Map([...elsewhere, [scope.node, [...units, ...stoppedUnits]]]);
 };
 
 /** Returns a test of whether an instance is down while the action interrupts `units` on its own node. */
@@ -322,10 +370,9 @@ const forecastCosts = (
   units: readonly UnitName[],
 ): ActionCosts => {
   if (units.length === 0) return { quorum: [], users: [] };
-  const consequences = forecastStop(
-    scope.cluster,
-    unitsDownDuring(scope, transition !== 'start' ? units : []),
-  );
+  const interrupted = transition !== 'start' ? units : [];
+  const elsewhere = withoutUnrelatedOutages(scope, units, unitsDownElsewhere(scope, interrupted));
+  const consequences = forecastStop(scope.cluster, unitsDownDuring(scope, interrupted, elsewhere));
   const { cluster, node } = scope;
   // The votes of a service with unwatched peers cannot be counted, so interrupting it is an `unknown-votes` risk.
   const affectedServices = topologyAt(cluster, node).services.filter((service) =>

@@ -9,6 +9,7 @@ import { appliesTo } from '../../model/checks/kinds.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import { instanceSubject } from '../../model/finding.ts';
 import type { InstanceId } from '../../model/inventory.ts';
+import { causeOf } from '../../model/lookup.ts';
 import { maintenanceFor } from '../../model/maintenance-windows.ts';
 import { type Safety, safe, unproved } from '../../model/planned-change.ts';
 import { withLocalProxies } from '../../model/pool-members.ts';
@@ -16,6 +17,7 @@ import { portsOf, serviceByName } from '../../model/topology/graph.ts';
 import { hasUnit } from '../../model/topology/service-units.ts';
 import type { Service } from '../../model/topology.ts';
 import type { UnitTraffic } from '../../model/traffic.ts';
+import { isUp } from '../../model/unit-state.ts';
 import { type PoolMembership, poolMemberships, unreadBalancer } from './balancers.ts';
 import { isRecordedAsDrained } from './drains.ts';
 
@@ -74,15 +76,38 @@ export const balancerObstacle = (takeover: Takeover): string | undefined => {
     .map((own) => peers[0] && poolObstacle(takeover, own, peers[0]))[0];
 };
 
+/**
+ * Whether both proxies run, but fail through the same outage of a third service, such as a database, and the peer's
+ * passes each check that the own one passes. Whatever still works then works through the peer too.
+ */
+const isBlockedAlike = (
+  { cluster, service }: Takeover,
+  front: InstanceState,
+  peerFront: InstanceState,
+): boolean => {
+  const cause = causeOf(cluster, front);
+  const passes = ({ checks }: InstanceState, name: string): boolean =>
+    checks.some((check) => check.name === name && check.verdict === 'ok');
+  return (
+    [front, peerFront].every(({ verdict, unit }) => isUp(unit) && ['down', 'blocked'].includes(verdict)) &&
+    cause !== undefined &&
+    cause === causeOf(cluster, peerFront) &&
+    cause.services.length > 0 &&
+    !cause.services.some((name) => name === service.name || name === front.service) &&
+    front.checks.every(({ name }) => !passes(front, name) || passes(peerFront, name))
+  );
+};
+
 /** Whether the peer has every check of the instance, such as those of its sites, and works behind the same proxies. */
-const servesTheSame = ({ cluster, instance, repairedBefore }: Takeover, peer: InstanceState): boolean => {
+const servesTheSame = (takeover: Takeover, peer: InstanceState): boolean => {
+  const { cluster, instance, repairedBefore } = takeover;
   const peerFronts = withLocalProxies(cluster, peer);
   return withLocalProxies(cluster, instance).every((front) => {
     const peerFront = peerFronts.find(({ service }) => service === front.service);
     const checks = serviceByName(cluster.topology, front.service)?.checks ?? [];
     return (
       peerFront !== undefined &&
-      (canTakeOver(peerFront) || repairedBefore.has(peer.id)) &&
+      (canTakeOver(peerFront) || repairedBefore.has(peer.id) || isBlockedAlike(takeover, front, peerFront)) &&
       checks.every((check) => !appliesTo(check, instance.node) || appliesTo(check, peer.node))
     );
   });

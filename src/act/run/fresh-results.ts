@@ -79,13 +79,15 @@ const relevantInstances = (cluster: Cluster, plan: Plan): readonly InstanceState
 
 /**
  * The responses about one instance (a service on a node) that the plan must not rely on: health checks, and the node's
- * systemd snapshot. `isPending` is true while a newer response is still expected.
+ * systemd snapshot. `isPending` is true while a newer response is still expected. `awaitsRetry` says the same of a check
+ * whose last response was a failure, and whose next one may take its whole timeout.
  */
 type UnconfirmedInstance = {
   readonly instance: InstanceState;
   readonly checks: readonly CheckFacts[];
   readonly hasOldSnapshot: boolean;
   readonly isPending: boolean;
+  readonly awaitsRetry: boolean;
 };
 
 /**
@@ -111,8 +113,12 @@ const unconfirmedSince = (
   const canPoll = isSshUp(cluster, node) && !isNodeUnreachable(cluster, node);
   const reliesOnSystemd = instance.checks.length === 0 && passesChecks(instance);
   const hasOldSnapshot = (canPoll || reliesOnSystemd) && isOld(facts.units.get(node));
-  const isPending = (canPoll && hasOldSnapshot) || checks.some(({ last }) => isOld(last));
-  return hasOldSnapshot || checks.length > 0 ? { instance, checks, hasOldSnapshot, isPending } : [];
+  const oldChecks = checks.filter(({ last }) => isOld(last));
+  const isPending = (canPoll && hasOldSnapshot) || oldChecks.some(({ failuresInRow }) => failuresInRow === 0);
+  const awaitsRetry = oldChecks.some(({ failuresInRow }) => failuresInRow > 0);
+  return hasOldSnapshot || checks.length > 0
+    ? { instance, checks, hasOldSnapshot, isPending, awaitsRetry }
+    : [];
 };
 
 /** Returns the cluster as it would be diagnosed if these responses had never been given. */
@@ -157,6 +163,12 @@ export const checkWithFreshResults = async (
     const hasTimedOut = timeMs() >= deadlineMs;
     if (!hasTimedOut && unconfirmed.some(({ isPending }) => isPending)) return undefined;
     const currentObjections = objections(cluster);
+    // A plan that holds without a peer's failed check does not wait for its retry, but a refusal does.
+    const needsRetry = unconfirmed.some(
+      ({ awaitsRetry, instance }) =>
+        awaitsRetry && (currentObjections.length > 0 || instance.node === plan.target.node),
+    );
+    if (!hasTimedOut && needsRetry) return undefined;
     // The worst case discards unconfirmed responses, but only those of other nodes. Without its responses, the target
     // could count as down already, and interrupting it would then look harmless.
     const unconfirmedPeers = unconfirmed.filter(

@@ -5,10 +5,10 @@ import { unrepairedObjection, unusedServerObjection } from '../../../../src/act/
 import { doesNoWork } from '../../../../src/diagnose/health/serving.ts';
 import type { PoolServer } from '../../../../src/model/backends.ts';
 import type { Observation } from '../../../../src/model/observation.ts';
-import { refuseConnections, START_MS } from '../../diagnose/world.ts';
+import { failingProbe, refuseConnections, START_MS } from '../../diagnose/world.ts';
 import { configuredServers, loggedServers, poolServer } from './balancer-facts.ts';
 import { reportingRoles, WITH_ROLES } from './situations.ts';
-import { planOn, type Setup, STOPPED, smallCluster } from './small-cluster.ts';
+import { FAILED, planOn, type Setup, STOPPED, smallCluster } from './small-cluster.ts';
 
 const PORT_CHECK = { id: 'port', kind: 'tcp', port: 80 };
 const LISTENER = { checks: [PORT_CHECK] };
@@ -165,3 +165,25 @@ it('a database that hangs may be a primary with unsaved data', () => {
     safetyOfRestart({ services: { app: WITH_ROLES }, responses: reportingRoles('down', 'candidate') }),
   ).toMatch(/^unproved/u);
 });
+
+it.each([
+  ['the same check', ['node01#page', 'node02#page'], /^safe/u],
+  ['a further check on the peer', ['node01#page', 'node02#page', 'node02#other'], /^unproved/u],
+  ['a check only on the peer', ['node02#page'], /^unproved/u],
+])(
+  'a peer counts during the outage of a database only if its web server is no worse (failing: %s)',
+  (_, failing, expected) => {
+    const checks = ['page', 'other'].map((id) => ({ id, kind: 'http', port: 80, path: `/${id}` }));
+    const setup: Setup = {
+      services: {
+        db: {},
+        app: { interchangeable: true },
+        nginx: { checks, needs: [{ service: 'app', sameNode: true }, 'db'] },
+      },
+      units: { 'db@node01': FAILED, 'db@node02': FAILED },
+      responses: ({ id }, atMs) =>
+        failing.some((end) => id.endsWith(end)) ? failingProbe(atMs, 'timeout') : undefined,
+    };
+    expect(safetyOfRestart(setup)).toMatch(expected);
+  },
+);

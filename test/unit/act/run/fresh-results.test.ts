@@ -29,16 +29,21 @@ const withConnection = (world: World, node: string, connection: SshState): World
   withObservations(world, [{ kind: 'connection', node, connection }]);
 
 /** Plans a restart on node01 in `before`, confirms it with a plain yes, and returns the objections in `after`. */
-const objectionsTo = (service: string, before: World, after: World): Promise<readonly string[]> => {
+const objectionsTo = (
+  service: string,
+  before: World,
+  after: World,
+  tickMs = 60_000,
+): Promise<readonly string[]> => {
   const target = { kind: 'instance', service, node: 'node01' } as const;
   const planIn = (cluster: Cluster) => planAction({ verb: 'restart', target, cluster, sudo: false });
   const plan = planIn(evaluateWorld(before));
   expect(plan.confirmationText).toBeUndefined();
   const cluster = evaluateWorld(after);
-  // Each call advances the clock by a minute, so the wait for fresh results times out at once.
+  // By default, each call advances the clock by a minute, so the wait for fresh results times out at once.
   let elapsedMs = 0;
   const activeMs = (): number => {
-    elapsedMs += 60_000;
+    elapsedMs += tickMs;
     return elapsedMs;
   };
   const clock = { now: () => cluster.atMs, monotonic: () => 0, activeMs, every: () => () => {} };
@@ -87,4 +92,17 @@ it('the check before an action does not count the vote of a member whose last po
   expect(await objectionsTo('chainfire', before, after)).toEqual([
     expect.stringMatching(/^no good answer from chainfire on node03 .* quorum/u),
   ]);
+});
+
+it("the check before an action does not wait for the retry of a peer's failed check that the plan does not need", async () => {
+  const before = afterPolls(worldWithNodes(5, ['chainfire']), 3);
+  const failed = afterPoll(before, ({ node }, atMs) =>
+    node === 'node05' ? failingProbe(atMs, 'timeout') : undefined,
+  );
+  const polled = afterPoll(failed);
+  const checks = new Map(polled.facts.checks);
+  for (const [id, check] of failed.facts.checks) if (check.target.node === 'node05') checks.set(id, check);
+  const after = { ...polled, facts: { ...polled.facts, checks } };
+  const result = objectionsTo('chainfire', before, after, 0);
+  expect(await Promise.race([result, new Promise((resolve) => setImmediate(resolve, 'waits'))])).toEqual([]);
 });
