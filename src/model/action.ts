@@ -137,6 +137,8 @@ export const planSchema = z.object({
   ...requestSchema.shape,
   /** The action runs the job of a timer. */
   isJob: z.boolean().optional(),
+  /** The action kills a unit that is stopping, and must not hit the run that follows. */
+  endsStop: z.literal(true).optional(),
   /** The first of `units`; if there are none, the target that the node boots to. */
   unit: z.string(),
   /** The units of the instance, the step or the node. A bring-up has only `starts`, or the boot target in rescue mode. */

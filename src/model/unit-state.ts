@@ -310,6 +310,10 @@ export const isCrashing = ({ active, crashes }: UnitFacts): boolean =>
 export const isRetrying = (unit: UnitFacts): boolean =>
   unit.active === 'activating' && !isInRestartDelay(unit) && isInRestartLoop(unit);
 
+/** systemd is running the unit's command again by itself, because the previous attempt has failed. */
+export const isInAutomaticAttempt = (unit: UnitFacts | undefined): unit is UnitFacts =>
+  unit !== undefined && runsMainCommand(unit) && (unit.restarts ?? 0) > 0;
+
 /** The unit failed repeatedly, and its next attempt waits for the units in After=, which may fail as well. */
 export const isRetryWaitingForUnits = (unit: UnitFacts): boolean =>
   unit.active === 'inactive' &&

@@ -107,6 +107,7 @@ export const objectionsSinceConfirmation = (
   return [
     // A new warning also raises the risk, which need not be reported twice.
     ...(newWarnings.length > 0 ? newWarnings : riskObjections(current, confirmed, nowMs)),
+    ...(confirmed.endsStop && !current.endsStop ? [`${unitLabel(confirmed.unit)} has stopped by now`] : []),
     ...newlyUnproved(current, confirmed),
     ...newlyUndrained(current, confirmed),
     ...newlyUntested(current, confirmed),

@@ -15,10 +15,11 @@ import type { RolloutPlan } from '../../model/rollout.ts';
 import { ownerOfUnit, requiredBy, serviceByUnit } from '../../model/topology/graph.ts';
 import { topologyAt } from '../../model/topology/shared-unit-names.ts';
 import type { UnitName } from '../../model/topology.ts';
+import { heldByRetriedSteps } from './attempts.ts';
 import { isStepFor, outageCauses, outageUnitsOn } from './fix-scope.ts';
 import { hazardsOf } from './hazards.ts';
 import { oneShotHazards, oneShotRuns, oneShotSafety } from './one-shots.ts';
-import { startHazards } from './start-hazards.ts';
+import { anonymousStopWarnings, startHazards } from './start-hazards.ts';
 import { actionsFor, plannedSteps, runGuard } from './steps.ts';
 
 /** Returns the repair steps that have an action to run. Last resorts are only guesses, and are left out. */
@@ -31,7 +32,7 @@ export const recommendedActions = (cluster: Cluster): readonly ActionRequest[] =
 
 /**
  * Returns the bring-up of the units on a node that are down because of `causes`. It omits the `excludedUnits`, the
- * one-shot units that are not safe to run, and all units that require one of those.
+ * one-shot units that are not safe to run, and all units that require one of those or a step that keeps failing.
  */
 export const limitedBringUp = (
   cluster: Cluster,
@@ -46,10 +47,9 @@ export const limitedBringUp = (
   const unsafeUnits = changedUnits(
     oneShotRuns(changeSet).filter((run) => !oneShotSafety(changeSet, run).isSafe),
   );
-  const omittedUnits = [...excludedUnits, ...unsafeUnits].flatMap((unit) => [
-    unit,
-    ...requiredBy(changeSet.topology, unit),
-  ]);
+  const omittedUnits = [...excludedUnits, ...unsafeUnits, ...heldByRetriedSteps(cluster, node)].flatMap(
+    (unit) => [unit, ...requiredBy(changeSet.topology, unit)],
+  );
   const onlyUnits = outageUnitsOn(cluster, causes, node).filter((unit) => !omittedUnits.includes(unit));
   return { ...bringUp, onlyUnits };
 };
@@ -67,7 +67,12 @@ const withoutRerunOfSteps = (cluster: Cluster, action: ActionRequest): ActionReq
 export const hasUnsafeStart = (cluster: Cluster, action: ActionRequest): boolean => {
   if (action.verb === 'bring-up') return false;
   const { changeSet } = runGuard(cluster, withoutRerunOfSteps(cluster, action));
-  return oneShotHazards(changeSet).length + startHazards(changeSet).length > 0;
+  return (
+    oneShotHazards(changeSet).length +
+      startHazards(changeSet).length +
+      anonymousStopWarnings(cluster, changeSet.changes).length >
+    0
+  );
 };
 
 /** Yields the recommended actions for the `causes` of the outage, in order. A bring-up is not limited to them yet. */
@@ -95,7 +100,7 @@ export const whyUnproved = (
 ): string | undefined =>
   undoesMaintenance(cluster, plan.changes)
     ? 'it would start a unit that is down for maintenance'
-    : plan.hazards?.[0];
+    : (plan.hazards?.[0] ?? anonymousStopWarnings(cluster, plan.changes)[0]);
 
 /** `whyUnproved` for an action that has no plan yet. */
 export const whyUnprovedNow = (cluster: Cluster, action: ActionRequest): string | undefined => {
@@ -138,7 +143,8 @@ export const stepsOmittedFromFix = (
     const target = step.isRefused ? step.manualTarget : (step.action ?? step.retry)?.target;
     if (target === undefined || considered.has(step) || !isStepFor(causes, step)) return [];
     if (step.action?.verb === 'undrain') return { target, why: 'only :undrain puts a drained server back' };
-    return { target, why: step.isRefused ? step.why : 'a restart is not certain to help' };
+    const doubt = step.action?.verb === 'kill' ? 'a kill may lose work' : 'a restart is not certain to help';
+    return { target, why: step.isRefused ? step.why : doubt };
   });
 };
 

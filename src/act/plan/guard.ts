@@ -16,6 +16,7 @@ import type { ClusterNode, NodeName } from '../../model/inventory.ts';
 import { loadFault } from '../../model/load-faults.ts';
 import { isConnected, isSystemdSilent, stepOn } from '../../model/lookup.ts';
 import type { NodeRights, SshState } from '../../model/observation.ts';
+import { interruptedUnits } from '../../model/planned-change.ts';
 import type { LoadFaultKind } from '../../model/reason.ts';
 import {
   requirementsOf,
@@ -31,9 +32,11 @@ import {
   isInactive,
   isMasked,
   isMissing,
+  isStopping,
   isUnloaded,
   isUnreadable,
   isUserManagerMissing,
+  unitIn,
 } from '../../model/unit-state.ts';
 import {
   type ActionContext,
@@ -234,6 +237,11 @@ const pendingJobRefusals = (input: GuardInput): string[] => {
   });
 };
 
+/** Whether the request kills a unit for whose stop the running action waits. */
+const unblocks = ({ verb, units, snapshot }: GuardInput, { plan }: Action): boolean =>
+  verb === 'kill' &&
+  interruptedUnits(plan.changes).some((unit) => units.includes(unit) && isStopping(unitIn(snapshot, unit)));
+
 /**
  * Returns all reasons at once, each with its node; empty when the action may run. An unreachable node is refused only
  * if ssh does not reach it either.
@@ -259,7 +267,8 @@ export const refusalsFor = (input: GuardInput): string[] => {
       action.plan.target.node === node &&
       action.phase !== 'done' &&
       action.from === undefined &&
-      !isIdleAction(action),
+      !isIdleAction(action) &&
+      !unblocks(input, action),
   );
   // A missing, masked or unloadable unit does not refuse a custom command, which may be its remedy.
   const { takesNoUnits, actsOnBalancer } = verbs[input.verb];

@@ -35,6 +35,7 @@ import { oneShotHazards } from './one-shots.ts';
 import { shutdownHazards } from './shutdown.ts';
 import { sideEffectsOf } from './side-effects.ts';
 import { startHazards } from './start-hazards.ts';
+import { killedStopHazards } from './stuck-stops.ts';
 import { waitingWritesText } from './synchronous-replicas.ts';
 import { contentHazards } from './unit-contents.ts';
 
@@ -266,6 +267,7 @@ const HAZARD_FINDERS: readonly ((input: HazardInput) => readonly string[])[] = [
   waitingWritesHazards,
   promotionHazards,
   startHazards,
+  killedStopHazards,
   lostLockHazards,
   managedHazards,
   (input) => sideEffectsOf(input).hazards,

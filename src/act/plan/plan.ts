@@ -44,6 +44,7 @@ import {
   needsDaemonReload,
   newestUnitFacts,
 } from './affected-units.ts';
+import { projectAfterAttempt } from './attempts.ts';
 import { uncheckedServerEffects } from './balancer-reload.ts';
 import type { ChangeSet } from './changes.ts';
 import { changeSetOf, withUnitsToVerify } from './changes.ts';
@@ -57,6 +58,8 @@ import { hazardsOf } from './hazards.ts';
 import { highestOfRisks, residualRisk } from './risk.ts';
 import { assessChanges } from './safety.ts';
 import { sideEffectsOf } from './side-effects.ts';
+import { anonymousStopWarnings } from './start-hazards.ts';
+import { killedStops } from './stuck-stops.ts';
 
 export type PlanInput = ActionRequest & {
   readonly cluster: Cluster;
@@ -206,7 +209,8 @@ const systemctlCommands = (
 
 /** Returns the cheap part of a plan, which needs no forecast: the units, the commands, and the refusals. */
 export const guardedAction = (request: PlanInput) => {
-  const { cluster, verb, target, customCommand, onlyUnits, running = [] } = request;
+  const { verb, target, customCommand, onlyUnits, running = [] } = request;
+  const cluster = projectAfterAttempt(request.cluster, request);
   const { node } = target;
   const spec = verbs[verb];
   const clusterNode = nodeByName(cluster.inventory, node);
@@ -226,7 +230,11 @@ export const guardedAction = (request: PlanInput) => {
   const changeSet = changeSetOf(context, affectedByTopology);
   const affected = withUnitsToVerify(context, affectedByTopology, changeSet);
   const { effects: systemdEffects, refusals: systemdRefusals } = sideEffectsOf(changeSet);
-  const effects = [...systemdEffects, ...uncheckedServerEffects(changeSet)];
+  const effects = [
+    ...systemdEffects,
+    ...uncheckedServerEffects(changeSet),
+    ...anonymousStopWarnings(cluster, changeSet.changes),
+  ];
   const allUnits = touchedUnits(affected);
   const startingUnits = spec.needsHealth ? allUnits : [];
   const privileges = privilegesFor(request, context, affected.units);
@@ -306,6 +314,7 @@ export const planAction = (request: PlanInput): Plan => {
     ...(request.customCommand && { customCommand: request.customCommand }),
     ...(request.onlyUnits && { onlyUnits: request.onlyUnits }),
     ...(isJob && { isJob }),
+    ...(killedStops(changeSet).length > 0 && { endsStop: true }),
     unit: units[0] ?? topology.firstBoot.ready.unit,
     ...affected, // units, propagatesTo, starts, leavesStopped, leftDown, pending
     commands,

@@ -8,7 +8,12 @@ import { instanceSubject } from '../../model/finding.ts';
 import { membersOf } from '../../model/lookup.ts';
 import { maintenanceFor } from '../../model/maintenance-windows.ts';
 import type { UnitSettings } from '../../model/observation.ts';
-import { changesOfKind, startedUnits, type UnitChange } from '../../model/planned-change.ts';
+import {
+  changesOfKind,
+  type PlannedChange,
+  startedUnits,
+  type UnitChange,
+} from '../../model/planned-change.ts';
 import { portsOf, serviceByName, serviceByUnit } from '../../model/topology/graph.ts';
 import { isDatabase } from '../../model/topology/replication.ts';
 import { hasUnit } from '../../model/topology/service-units.ts';
@@ -34,17 +39,43 @@ const isStoppedDatabase = (cluster: Cluster, instance: InstanceState): boolean =
   );
 };
 
-/** Warns of a start that lets clients in while a colleague may rely on their absence. */
-const manualStopHazard = (cluster: Cluster, instance: InstanceState): string | undefined => {
+/** Describes the clean shutdown of a database for which sudo's log names nobody, as after a stop in root's shell. */
+const anonymousStopText = (cluster: Cluster, instance: InstanceState): string | undefined =>
   // The console's own stop begins a maintenance, which the confirmation shows, and the fix respects.
-  if (maintenanceFor(cluster, instanceSubject(instance)) !== undefined) return undefined;
+  maintenanceFor(cluster, instanceSubject(instance)) === undefined &&
+  stoppedBy(cluster, instance) === undefined &&
+  isStoppedDatabase(cluster, instance) &&
+  startSafety(cluster, instance).isSafe
+    ? `${instance.service} on ${instance.node} was shut down cleanly, so somebody may be working on its data`
+    : undefined;
+
+/** Whether sudo's log was read after the instance went down, so that it would show a colleague's stop. */
+const isStopLogRead = (cluster: Cluster, instance: InstanceState): boolean => {
+  const reading = cluster.facts.changes.get(instance.node);
+  return reading?.hasJournal === true && reading.atMs >= (stoppedSinceMs(cluster, instance) ?? Infinity);
+};
+
+/** Returns a warning for each such database that the changes start. The fix leaves these starts to the operator. */
+export const anonymousStopWarnings = (
+  cluster: Cluster,
+  changes: readonly PlannedChange[],
+): readonly string[] =>
+  changesOfKind(changes, 'start', 'restart')
+    .flatMap(({ node, unit }) => instancesWithUnits(cluster, node, [unit]))
+    .flatMap((instance) => (isStopLogRead(cluster, instance) && anonymousStopText(cluster, instance)) || []);
+
+/**
+ * Warns of a start that lets clients in while a colleague may rely on their absence. The operator may undo a stop of
+ * the own account, and `startSafety` still decides whether a peer has taken over.
+ */
+const manualStopHazard = (cluster: Cluster, instance: InstanceState): string | undefined => {
   const account = stoppedBy(cluster, instance);
-  if (account === undefined && isStoppedDatabase(cluster, instance) && startSafety(cluster, instance).isSafe)
-    return `${instance.service} on ${instance.node} was shut down cleanly, so somebody may be working on its data`;
-  return (
-    account &&
-    `${account} stopped ${instance.service} on ${instance.node} with sudo, and may need it to stay down`
-  );
+  if (account === undefined)
+    return isStopLogRead(cluster, instance) ? undefined : anonymousStopText(cluster, instance);
+  const isOwnAccount = account === cluster.facts.changes.get(instance.node)?.account;
+  return isOwnAccount || maintenanceFor(cluster, instanceSubject(instance)) !== undefined
+    ? undefined
+    : `${account} stopped ${instance.service} on ${instance.node} with sudo, and may need it to stay down`;
 };
 
 /** A unit writes such files itself at each attempt to start, as MariaDB does with its recovered position. */

@@ -11,32 +11,14 @@ import type { Cluster } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { subjectUnit } from '../../model/lookup.ts';
 import { maintenanceFor, maintenanceOnUnit, maintenanceOwner } from '../../model/maintenance-windows.ts';
-import type { UnitFacts } from '../../model/observation.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { hasFailed, isFailing, runsMainCommand } from '../../model/unit-state.ts';
+import { withUnits } from './attempts.ts';
 import { managedHazards } from './cluster-manager-hazards.ts';
 import { withOutageFirst } from './fix-scope.ts';
 import { projectAfterStarts, promotionHazards } from './hazards.ts';
 import { guardedAction } from './plan.ts';
 import { withFailedSteps } from './retries.ts';
-
-/**
- * Returns a copy of the cluster in which some facts about the node's units are changed. `change` returns the fields to
- * replace in a unit, or false to keep it as it is. Verdicts are not recomputed.
- */
-export const withUnits = (
-  cluster: Cluster,
-  node: NodeName,
-  change: (unit: UnitFacts) => Partial<UnitFacts> | false,
-): Cluster => {
-  const snapshot = cluster.facts.units.get(node);
-  if (snapshot === undefined) return cluster;
-  const units = snapshot.units.map((unit) => ({ ...unit, ...change(unit) }));
-  return {
-    ...cluster,
-    facts: { ...cluster.facts, units: new Map(cluster.facts.units).set(node, { ...snapshot, units }) },
-  };
-};
 
 /** Projects the cluster to the moment when the start attempts that run on the node have failed, like those before. */
 export const projectBetweenRestarts = (cluster: Cluster, node: NodeName): Cluster =>
@@ -131,7 +113,7 @@ export const actionsFor = (
 ): readonly ActionRequest[] => {
   // Only a person can tell whether the reason for a drain still holds.
   if (action !== undefined) return action.verb === 'undrain' ? [] : [action];
-  if (manualTarget?.kind !== 'instance') return [];
+  if (manualTarget === undefined || manualTarget.kind === 'node') return [];
   return nodes.flatMap((node) => {
     const rerun: ActionRequest = { verb: 'rerun', target: { ...manualTarget, node } };
     const unit = subjectUnit(cluster, rerun.target);

@@ -5,7 +5,6 @@
  */
 
 import { silentServices } from '../../diagnose/detectors/traffic.ts';
-import type { NextStep } from '../../diagnose/steps/proposal.ts';
 import type { ActionRequest, Plan } from '../../model/action.ts';
 import { targetName, unitLabel } from '../../model/actions/action-name.ts';
 import { rolloutOfOne } from '../../model/actions/rollouts.ts';
@@ -18,8 +17,9 @@ import type { FixRequest, PlannedStep, PlanRequest, RolloutPlan, RolloutStep } f
 import { allDependencies, serviceByUnit, stepByName } from '../../model/topology/graph.ts';
 import { serviceAt } from '../../model/topology/shared-unit-names.ts';
 import type { ServiceName, UnitName } from '../../model/topology.ts';
-import { isUp } from '../../model/unit-state.ts';
+import { isUp, mayChange, snapshotIfFresh, unitIn } from '../../model/unit-state.ts';
 import { requestFailuresByService } from '../outcome/requests.ts';
+import { heldByRetriedSteps, withUnits } from '../plan/attempts.ts';
 import { unprovedTexts } from '../plan/change-text.ts';
 import { stopsNoRunningUnit } from '../plan/conflicts.ts';
 import { outageCauses } from '../plan/fix-scope.ts';
@@ -33,13 +33,7 @@ import {
 } from '../plan/fix-steps.ts';
 import { projectAfterStarts } from '../plan/hazards.ts';
 import { planAction } from '../plan/plan.ts';
-import {
-  plannedSteps,
-  projectBetweenRestarts,
-  projectUnitsRunning,
-  runGuard,
-  withUnits,
-} from '../plan/steps.ts';
+import { plannedSteps, projectBetweenRestarts, projectUnitsRunning, runGuard } from '../plan/steps.ts';
 import { withRestoredVotes, worstQuorumForecasts } from './forecast.ts';
 import { type Baseline, baselineOf } from './health-gate.ts';
 import { roleOf, stagesOf } from './order.ts';
@@ -131,10 +125,16 @@ const safePlans = (input: FixInput): { readonly plans: readonly Plan[] } & Pick<
 };
 
 /** Names the subjects of the problems that are no part of the outage, and the targets of the dropped steps. */
-const ignoredSubjectsOf = ({ cluster, causes, dropped = [] }: FixInput): readonly string[] =>
-  [...cluster.causes.flatMap((cause) => (causes.includes(cause) ? [] : cause.subjects)), ...dropped].map(
-    subjectName,
-  );
+const ignoredSubjectsOf = ({ cluster, causes, dropped = [] }: FixInput): readonly string[] => {
+  const namesIn = (findings: readonly Finding[]) =>
+    findings.flatMap(({ subjects }) => subjects.map(subjectName));
+  // A subject, such as a node, may have both a cause of the outage and another problem.
+  const outageSubjects = namesIn(causes);
+  return [
+    ...namesIn(cluster.causes).filter((name) => !outageSubjects.includes(name)),
+    ...dropped.map(subjectName),
+  ];
+};
 
 /** Plans the recommended actions that are proved safe, in stages whose steps run in parallel on different nodes. */
 const planFix = (input: FixInput): RolloutPlan => {
@@ -223,6 +223,13 @@ const refreshPlan = (
   }
   const reason = refusals[0] ?? whyUnprovedNow(cluster, confirmed);
   if (reason !== undefined) return reason;
+  const heldUnits = heldByRetriedSteps(cluster, confirmed.target.node);
+  if (
+    confirmed.verb === 'bring-up' &&
+    confirmed.starts.length > 0 &&
+    confirmed.starts.every((unit) => heldUnits.includes(unit))
+  )
+    return 'it needs a step that still fails';
   // The dependants of a unit that keeps failing are queued at one moment and stopped at the next.
   const queuedDependants = confirmed.leavesStopped.filter(
     (unit) => affected.propagatesTo.includes(unit) && !isUp(unitOn(cluster, confirmed.target.node, unit)),
@@ -306,17 +313,14 @@ const isAnythingDown = (cluster: Cluster, ignored: readonly Finding[]): boolean 
   );
 };
 
-const isStillRecommended = (cluster: Cluster, { plan }: RolloutStep): boolean => {
-  const isSameTarget = ({ manualTarget, action }: NextStep): boolean => {
-    const target = manualTarget ?? action?.target;
-    return target !== undefined && targetName(target) === targetName(plan.target);
-  };
-  // A bring-up may still be recommended for other units of its node.
-  return (
-    plannedSteps(cluster).some(isSameTarget) &&
-    (plan.onlyUnits === undefined || runGuard(cluster, plan).affected.starts.length > 0)
-  );
-};
+/** Whether a boot step that this step of the fix runs is still at work, or cannot be seen. Neither is a cause. */
+const hasUnfinishedBootStep = (cluster: Cluster, { plan }: RolloutStep): boolean =>
+  startedUnits(plan.changes).some((name) => {
+    if (stepByName(cluster.topology, name) === undefined) return false;
+    const snapshot = snapshotIfFresh(cluster.facts.units.get(plan.target.node), cluster.atMs);
+    const unit = unitIn(snapshot, name);
+    return snapshot === undefined || (unit !== undefined && mayChange(unit));
+  });
 
 /** Returns the present causes that the fix was not meant to repair. */
 export const ignoredCauses = (
@@ -328,20 +332,25 @@ export const ignoredCauses = (
   );
 
 /**
- * Whether nothing but the `ignoredSubjects` is down, nothing is recovering, no requests fail, and none of these steps
- * is recommended any more.
+ * Whether no cause remains and nothing is down except for the `ignoredSubjects`, nothing is recovering, and no requests
+ * fail. A cause may take nothing down, as a failing join does beside a service that passes its checks.
  */
 export const hasOutageEnded = (
   cluster: Cluster,
   steps: readonly RolloutStep[],
   ignoredSubjects?: readonly string[],
-): boolean =>
-  cluster.oldestOutdatedAgeMs === undefined &&
-  requestFailuresByService(cluster).size === 0 &&
-  !hasSilentService(cluster, steps) &&
-  !isRecovering(cluster) &&
-  !isAnythingDown(cluster, ignoredCauses(cluster, ignoredSubjects)) &&
-  !steps.some((step) => isStillRecommended(cluster, step));
+): boolean => {
+  const ignored = ignoredCauses(cluster, ignoredSubjects);
+  return (
+    cluster.oldestOutdatedAgeMs === undefined &&
+    cluster.causes.length === ignored.length &&
+    requestFailuresByService(cluster).size === 0 &&
+    !hasSilentService(cluster, steps) &&
+    !isRecovering(cluster) &&
+    !isAnythingDown(cluster, ignored) &&
+    !steps.some((step) => hasUnfinishedBootStep(cluster, step))
+  );
+};
 
 /** Whether something is starting or recovering, so that the outage may end without another step. */
 export const isRecovering = (cluster: Cluster): boolean =>

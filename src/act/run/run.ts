@@ -30,9 +30,11 @@ import { acceptingUnread } from '../plan/unchecked.ts';
 import { claimAction } from './claim.ts';
 import { runPendingTests } from './config-tests.ts';
 import { checkWithFreshResults, readingLimit, withoutExpiry } from './fresh-results.ts';
+import { awaitOwnAttempt } from './own-attempt.ts';
 import { NOT_SENT, performAction } from './perform.ts';
 import { policyObjections } from './policy.ts';
 import type { RunnerOptions } from './runner-options.ts';
+import { watchForStuckStop } from './stuck-stop.ts';
 
 export type ExecuteOptions = {
   /** The operator's reason, for the audit log. */
@@ -305,15 +307,11 @@ export const createRunner = (options: RunnerOptions) => {
       checkAgain,
     });
     if (!claim.ok) return refusal(claim.objections);
-    const testEnd = await runPendingTests(clock, plan, connection, {
-      tests,
-      input: password?.input,
-      signal,
-      checkAgain,
-      onProgress: (message) => update(execution, { message }),
-    });
+    const onProgress = (message: string): void => update(execution, { message });
+    const preparation = { tests, input: password?.input, signal, checkAgain, onProgress };
     const end =
-      testEnd ??
+      (await awaitOwnAttempt(options, plan, preparation)) ??
+      (await runPendingTests(clock, plan, connection, preparation)) ??
       (await performAction(options, plan, connection, {
         ...pick(request, 'onOutput', 'awaitsJobEnd', 'canary'),
         signal,
@@ -355,7 +353,13 @@ export const createRunner = (options: RunnerOptions) => {
     const onAbort = (): void => (activeExecutions.has(id) ? cancel(id) : execution.abort.abort());
     if (request.signal?.aborted) onAbort();
     request.signal?.addEventListener('abort', onAbort);
+    const stopWatching = watchForStuckStop(
+      options,
+      () => execution.action,
+      (change) => update(execution, change),
+    );
     const { outcome, message, notes, lastLine, servesSinceMs } = await run(execution);
+    stopWatching();
     request.signal?.removeEventListener('abort', onAbort);
     activeExecutions.delete(id);
     update(execution, {

@@ -27,6 +27,7 @@ import { obstacleOn } from '../steps/obstacles.ts';
 import type { Proposal } from '../steps/proposal.ts';
 import { actionStep, manualStepOn, positionBefore, READ_LOG } from '../steps/proposal.ts';
 import { rerunFailed, unmetConditionStep } from '../steps/rerun.ts';
+import { isStuckStopping, killIfStuck } from '../steps/stuck-stop.ts';
 import type { Detector } from './detector.ts';
 import { instanceDetector } from './detector.ts';
 
@@ -39,6 +40,8 @@ const startSingleUnit = (cause: Finding, cluster: Cluster, subject: Subject): Pr
   if (subject.kind === 'service' || unmetConditionStep(cause, cluster, subject) !== undefined)
     return undefined;
   const unit = subjectUnit(cluster, subject);
+  // A start would have to wait for the stop, so the kill is the next step.
+  if (instancesAmong(cluster, [subject]).some((one) => isStuckStopping(cluster, one))) return undefined;
   if (unit && isContainer(unit.unit) && isMissing(unit))
     return manualStepOn(cause, cluster, subject, `create ${targetPhrase(subject)} again (docker compose up)`);
   const [trigger] = unit?.triggers ?? [];
@@ -190,7 +193,7 @@ export const UNIT_DETECTORS: readonly Detector[] = [
       if (obstacle === undefined) return true;
       return { variant: 'dropped', obstacle, ...(wasStartJobDropped(unit) && { why: 'not started' }) };
     },
-    steps: enableUnits,
+    steps: (cause, cluster) => [...killIfStuck(cause, cluster), ...enableUnits(cause, cluster)],
     start: startSingleUnit,
   }),
 ];

@@ -124,7 +124,7 @@ const unitVerdictOf = (input: InstanceInput, unit: UnitFacts | undefined): Insta
     : evaluateUnit(input.service, unit, input.snapshot, input.nowMs);
 
 /** A unit that takes longer to stop is reported although it still answers. */
-const LONG_STOP_MS = 10_000;
+export const LONG_STOP_MS = 10_000;
 
 /** A service without checks is evaluated by its unit alone. */
 const evaluateWithoutChecks = (input: InstanceInput, unit: UnitFacts | undefined): InstanceVerdict => {

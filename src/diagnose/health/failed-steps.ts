@@ -46,12 +46,17 @@ const evaluateIdleStep = (step: Step, unit: UnitFacts, snapshot: NodeUnits): Ste
   const inactiveReason = inactiveReasonOf(unit, step.requires, snapshot);
   if (inactiveReason.kind === 'held')
     return { state: 'held', reason: { kind: 'stopped', how: 'stopped' }, by: inactiveReason.by };
-  if (inactiveReason.kind === 'stopped' || !isBootOver(snapshot)) return undefined;
+  if (inactiveReason.kind === 'stopped') return undefined;
+  const hasBooted = isBootOver(snapshot);
+  // A boot may start a step later, but not after a requirement has failed. The boot may then wait for the step in vain.
+  const isBack = (required: UnitFacts | undefined): boolean =>
+    isUp(required) && (hasBooted || (required?.inactiveEnterMs ?? 0) > 0);
   // systemd has dropped the step together with a unit that it requires, which somebody has started since.
   const droppedWith = wasStartJobDropped(unit)
-    ? step.requires.find((name) => isUp(unitIn(snapshot, name)))
+    ? step.requires.find((name) => isBack(unitIn(snapshot, name)))
     : undefined;
-  const requiredUnit = inactiveReason.kind === 'stopped-with-dependency' ? inactiveReason.after : droppedWith;
+  const requiredUnit =
+    hasBooted && inactiveReason.kind === 'stopped-with-dependency' ? inactiveReason.after : droppedWith;
   return requiredUnit === undefined
     ? undefined
     : { state: 'not-started', reason: { kind: 'stopped-with-dependency', of: 'step' }, by: requiredUnit };

@@ -269,13 +269,17 @@ const blockedRerun = (cluster: Cluster, rerun: Proposal): BlockedRerun | undefin
   return { rerun, obstacle, isRetrying: isActivating(unitOn(cluster, node, unit ?? '')) };
 };
 
+/** Each boot step gets a manual step of its own, because that names only one target for the fix to rerun. */
+const manualStepKey = ({ rerun: { action }, obstacle }: BlockedRerun): string =>
+  action?.target.kind === 'step' ? `${obstacle.remedy} ${action.target.step}` : obstacle.remedy;
+
 /**
  * Adds one manual step per obstacle, before the reruns that it blocks. A blocked rerun is dropped if systemd keeps
  * restarting the unit by itself.
  */
 export const withObstacles = (cluster: Cluster, reruns: readonly Proposal[]): readonly Proposal[] => {
   const blockedReruns = reruns.flatMap((rerun) => blockedRerun(cluster, rerun) ?? []);
-  const manualSteps = groupsOf(blockedReruns, ({ obstacle }) => obstacle.remedy).map((group) => {
+  const manualSteps = groupsOf(blockedReruns, manualStepKey).map((group) => {
     const [{ rerun, obstacle }] = group;
     const remedy = obstacle.remedy;
     const targets = group.flatMap((entry) => entry.rerun.action?.target ?? []);

@@ -307,6 +307,10 @@ const readJournalChanges = async (shell: NodeShell) => {
   return hasSshFailed ? undefined : { manager, sudo, jobs };
 };
 
+/** Asks the node for the account's name, because ssh_config may choose it. */
+const readAccount = async (shell: NodeShell): Promise<string | undefined> =>
+  (await shell.lines(['id', '-un']))?.findLast((line) => /^\w[\w.@-]{0,63}$/u.test(line));
+
 export const changesCollector = defineCollector({
   name: 'changes',
   blindSpot: { subject: 'changes', hides: 'changes' },
@@ -324,6 +328,7 @@ export const changesCollector = defineCollector({
     /** `stamp` is the time of the rpm database when the packages were listed. */
     rpm: { stamp: '', lines: [] as Lines },
     systems: new Map() as ComparedSystems,
+    account: undefined as string | undefined,
   }),
   read: async ({ shell, snapshot, units, clock }, state) => {
     if (snapshot === undefined) return undefined;
@@ -357,6 +362,8 @@ export const changesCollector = defineCollector({
       state.systems,
     );
     const sources = { files: state.files, rpm: state.rpm.lines, ...journal, nixos };
-    return parseNodeChanges(sources, units, { nowMs: clock.now(), aheadMs: state.aheadMs });
+    const changes = parseNodeChanges(sources, units, { nowMs: clock.now(), aheadMs: state.aheadMs });
+    if (changes.changes.some(({ kind }) => kind === 'sudo')) state.account ??= await readAccount(shell);
+    return { ...changes, ...(state.account !== undefined && { account: state.account }) };
   },
 });

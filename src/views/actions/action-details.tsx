@@ -2,6 +2,7 @@
 
 import { Spacer } from 'ink';
 import { roleLabel, stepLabel } from '../../act/plan/rollout-text.ts';
+import { offersKill } from '../../act/plan/stuck-stops.ts';
 import { useAppState } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { runLog } from '../../logs/runs.ts';
@@ -82,7 +83,7 @@ type RolloutProps = { readonly rollout: Rollout };
 
 const stepSummary = (action: Action | undefined): string => {
   if (action === undefined) return 'starting';
-  return action.phase === 'running' ? 'command running' : action.message;
+  return action.phase === 'running' && !offersKill(action) ? 'command running' : action.message;
 };
 
 const StepState = ({ step }: { readonly step: RolloutStep }) => {

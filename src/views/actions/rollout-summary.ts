@@ -2,6 +2,7 @@
 
 import { CANARY_STAGE } from '../../act/outcome/last-look.ts';
 import { actionCountText, rolloutName, rolloutText } from '../../act/plan/rollout-text.ts';
+import { offersKill } from '../../act/plan/stuck-stops.ts';
 import { targetName } from '../../model/actions/action-name.ts';
 import { singleActionOf } from '../../model/actions/rollouts.ts';
 import { parseResourceRef } from '../../model/resource-ref.ts';
@@ -25,14 +26,15 @@ const progressText = (rollout: Rollout, nowMs: number): string => {
   return formatProgress(nowMs - startedAtMs, plan.expectedMs);
 };
 
-/** Says what a step waits for if it is a canary, or has taken twice its expected time; otherwise empty. */
+/** Says what a step waits for if it is a canary, is overdue, or its unit does not stop; otherwise empty. */
 const overdueNote = (rollout: Rollout, nowMs: number): string => {
   if (rollout.state !== 'running' || singleActionOf(rollout) !== undefined) return '';
   const message = rollout.steps.find(
     ({ state, plan, action }) =>
-      state === 'running' &&
-      action?.phase === 'watching' &&
-      (action.stage === CANARY_STAGE || nowMs - action.startedAtMs > 2 * plan.expectedMs),
+      offersKill(action) ||
+      (state === 'running' &&
+        action?.phase === 'watching' &&
+        (action.stage === CANARY_STAGE || nowMs - action.startedAtMs > 2 * plan.expectedMs)),
   )?.action?.message;
   return message ? `: ${message}` : '';
 };

@@ -11,6 +11,7 @@ import { filesChangedSinceStart } from '../../act/plan/hazards.ts';
 import { retryWarning } from '../../act/plan/retries.ts';
 import { concurrentActionTexts } from '../../act/plan/risk.ts';
 import { hasPrimary } from '../../act/plan/rollout-text.ts';
+import { resumesRestart } from '../../act/plan/stuck-stops.ts';
 import { concurrentLeadersOf } from '../../diagnose/health/split.ts';
 import { leadersLabel } from '../../diagnose/reasons/group-text.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
@@ -200,7 +201,10 @@ const userImpactEntries = (plan: RolloutPlan, cluster: Cluster): readonly Entry[
   if (knownImpact(plan.users).length > 0) {
     const text = combinedImpact(plan.users).join(' ');
     // The topology describes an effect in the present tense, which alone would read as the present state.
-    const duration = plan.verb !== 'fix' && verbs[plan.verb].leavesDown ? 'lasting' : 'temporary';
+    const staysDown = plan.steps.some(
+      (step) => verbs[step.plan.verb].leavesDown && !resumesRestart(step.plan),
+    );
+    const duration = staysDown ? 'lasting' : 'temporary';
     const opening = UNCERTAIN_IMPACT.test(text) ? '' : `The ${duration} effect would be: `;
     return optionalEntry('users', `${opening}${text}`, 'flag');
   }

@@ -3,6 +3,7 @@
  * an action's target, and the units that stay down.
  */
 
+import { resumesRestart } from '../../act/plan/stuck-stops.ts';
 import type { Plan } from '../../model/action.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import { singlePlanOf } from '../../model/actions/rollouts.ts';
@@ -62,6 +63,8 @@ const CONSEQUENCES = {
   thaw: 'Its processes continue where they were stopped; nothing restarts.',
   kill: 'Its processes end without cleaning up; it comes back only if its unit has Restart=.',
 } as const;
+
+const KILL_IN_RESTART = 'Its processes end without cleaning up, and the pending restart starts it again.';
 
 const reloadEntries = (plan: Plan, topology: Topology): readonly Entry[] => [
   ...optionalEntry(
@@ -142,7 +145,7 @@ export const propagationEntries = (
     case 'undrain':
       return [];
     default:
-      return optionalEntry('effect', CONSEQUENCES[verb]);
+      return optionalEntry('effect', resumesRestart(plan) ? KILL_IN_RESTART : CONSEQUENCES[verb]);
   }
 };
 

@@ -4,6 +4,7 @@
  */
 
 import { Box } from 'ink';
+import { offersKill } from '../../act/plan/stuck-stops.ts';
 import { useKeyLabel } from '../../hooks/use-key-label.ts';
 import { useAppState, useDerived, useSelector } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
@@ -43,7 +44,8 @@ export const ActionStatus = () => {
     message: fullText,
   } = summarizeRollout(rollout, state.nowMs);
   // The command is not repeated: it was in the confirmation, and is on the action's page.
-  const statusText = singleActionOf(rollout)?.phase === 'running' ? 'command running' : fullText;
+  const action = singleActionOf(rollout);
+  const statusText = action?.phase === 'running' && !offersKill(action) ? 'command running' : fullText;
   const moreHint = otherRollouts.length > 0 && `+${otherRollouts.length} more`;
   const canDismiss = endedAtMs !== undefined && state.ui.stack.length === 1;
   const offersLog = canDismiss && isFailedTargetSelected(state, rollout);

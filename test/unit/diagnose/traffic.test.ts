@@ -159,7 +159,8 @@ describe('after an action', () => {
 
   it("the outage has not ended while a service that depends on the action's target receives no requests", () => {
     const hasEnded = (service: string, overrides: Partial<UnitTraffic>) => {
-      const step = { plan: { target: { kind: 'instance', service, node: 'node02' } } } as RolloutStep;
+      const target = { kind: 'instance', service, node: 'node02' };
+      const step = { plan: { target, changes: [] } } as unknown as RolloutStep;
       return hasOutageEnded(evaluateSiteWith([trafficOn('node02', overrides)]), [step]);
     };
     expect([hasEnded('app', {}), hasEnded('app', noRequests), hasEnded('proxy', noRequests)]).toEqual([

@@ -1,7 +1,7 @@
 /** Tests the command of a plan, and the units that it names. */
 
 import { expect, it } from 'vitest';
-import { withUnits } from '../../../../src/act/plan/steps.ts';
+import { withUnits } from '../../../../src/act/plan/attempts.ts';
 import type { Plan } from '../../../../src/model/action.ts';
 import { REBOOT } from '../../../../src/model/actions/custom-command.ts';
 import { unmetCondition } from './situations.ts';

@@ -2,6 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { hasProvedStep, hasUnsafeStart } from '../../../../src/act/plan/fix-steps.ts';
+import { reportingRoles, WITH_ROLES } from './situations.ts';
 import { FAILED, planOn, type Setup, STOPPED, settingsOf, smallCluster } from './small-cluster.ts';
 
 const HAS_RUN = { inactiveExitMs: 1000, activeEnterMs: 2000, activeExitMs: 590_000 };
@@ -19,12 +20,17 @@ const clusterWith = (setup: Setup) =>
 const hazardsOfStart = (setup: Setup) => planOn(clusterWith(setup), 'start').hazards ?? [];
 
 describe('the start of a service that a person has stopped', () => {
-  const ran = (command: string, atMs = clusterWith({}).atMs - 10_000): Setup => ({
+  const ran = (command: string, atMs = clusterWith({}).atMs - 10_000, account = 'ops'): Setup => ({
     observations: [
       {
         kind: 'changes',
         node: 'node01',
-        response: { atMs, hasJournal: true, changes: [{ kind: 'sudo', atMs, who: 'mara', command }] },
+        response: {
+          atMs,
+          hasJournal: true,
+          account,
+          changes: [{ kind: 'sudo', atMs, who: 'mara', command }],
+        },
       },
     ],
   });
@@ -35,6 +41,23 @@ describe('the start of a service that a person has stopped', () => {
       expect(hasProvedStep(clusterWith(ran(command)))).toMatch(/mara stopped app on node01 with sudo/u);
     },
   );
+
+  it("takes a plain yes after a stop of the operator's own account, but not after a colleague's", () => {
+    const nameFor = (account: string) =>
+      planOn(clusterWith(ran('systemctl stop app', undefined, account)), 'start').confirmationText;
+    expect([nameFor('mara'), nameFor('ops')]).toEqual([undefined, 'app']);
+  });
+
+  it("needs the name after the operator's own stop of a primary if a peer has taken over", () => {
+    const hazards = hazardsOfStart({
+      ...ran('systemctl stop app', undefined, 'mara'),
+      nodes: 2,
+      services: { app: { ...WITH_ROLES, replication: 'async' } },
+      units: { 'app@node01': { ...STOPPED, ...HAS_RUN } },
+      responses: reportingRoles('down', 'leader'),
+    });
+    expect(hazards).toEqual([expect.stringContaining('may start as a second primary beside node02')]);
+  });
 
   it('is marked as unsafe among the next steps, unlike the start after a crash', () => {
     const start = { verb: 'start', target: { kind: 'instance', service: 'app', node: 'node01' } } as const;
@@ -100,12 +123,31 @@ describe('the start of a service with its own set-up commands', () => {
   });
 });
 
-it('a database that was shut down cleanly needs the name even if no log says by whom, unlike a crashed one', () => {
+it('a database that was shut down cleanly needs the name while the log of sudo is unread, unlike a crashed one', () => {
   const services = { app: { replication: 'async' } };
   const units = { 'app@node01': { ...STOPPED, ...HAS_RUN } };
   expect(hazardsOfStart({ services, units }).join()).toContain('was shut down cleanly');
   expect([...hazardsOfStart({ services }), ...hazardsOfStart({ units })]).toEqual([]);
 });
+
+it.each([
+  [true, undefined],
+  [false, 'app'],
+])(
+  "the fix never starts a database that an unknown person has shut down (sudo's log readable: %s, name for a start: %s)",
+  (hasJournal, name) => {
+    const response = { atMs: clusterWith({}).atMs, hasJournal, changes: [] };
+    const cluster = clusterWith({
+      services: { app: { replication: 'async' } },
+      units: { 'app@node01': { ...STOPPED, ...HAS_RUN } },
+      observations: [{ kind: 'changes', node: 'node01', response }],
+    });
+    const { confirmationText, hazards = [], effects = [] } = planOn(cluster, 'start');
+    expect(confirmationText).toBe(name);
+    expect([...hazards, ...effects]).toEqual([expect.stringContaining('was shut down cleanly')]);
+    expect(hasProvedStep(cluster)).toMatch(/was shut down cleanly/u);
+  },
+);
 
 describe('the start of a local program without Restart=', () => {
   const settings = [settingsOf('app.service', {}, { isLocalWithoutRestart: true })];

@@ -254,12 +254,10 @@ describe('the outage that a fix repairs', () => {
     },
   );
 
-  it('an outage has not ended while the target of a fix step is degraded', () => {
-    const { cluster, poll, plan } = threeServices();
-    const hasEndedWithStepsOn = (...targets: string[]) =>
-      hasOutageEnded(cluster(), rolloutWithProgress(plan('restart', targets)).steps);
+  it('an outage has not ended while an instance is degraded, unless the fix was to leave it alone', () => {
+    const { cluster, poll } = threeServices();
     poll({}, ({ instance }, atMs) => (instance === 'web@node02' ? failingProbe(atMs, 'body') : undefined));
-    expect([hasEndedWithStepsOn('web@node01'), hasEndedWithStepsOn('web@node01', 'web@node02')]).toEqual([
+    expect([hasOutageEnded(cluster(), [], ['web@node02']), hasOutageEnded(cluster(), [])]).toEqual([
       true,
       false,
     ]);

@@ -1,7 +1,7 @@
 /** Tests how reload, kill and the context-sensitive `r` key are requested in the mounted app. */
 
 import { expect, test } from 'vitest';
-import { withUnits } from '../../../../src/act/plan/steps.ts';
+import { withUnits } from '../../../../src/act/plan/attempts.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
 import { createStoreFrom } from '../../../../src/state/store.ts';
 import { paletteKeys } from '../../../helpers/keys.ts';
