@@ -52,6 +52,8 @@ export const balancerReadingSchema = z.object({
   invocation: z.string(),
   /** Only the backends with a server that is unusable or flapping. */
   backends: z.array(backendSchema),
+  /** The log was not read back to the start of the present worker, so older changes may be missing. */
+  isIncomplete: z.literal(true).optional(),
   /** Absent if no server is drained. */
   drained: z.array(drainedServerSchema).optional(),
 });

@@ -23,6 +23,8 @@ export type ConfigTest = Shape<ReturnType<typeof configTestBlock>>;
 
 export const configTestResultSchema = z.object({
   unit: z.string(),
+  /** The pending command is that of the old unit file, so it may test other files than the next start reads. */
+  usesOldUnitFile: z.literal(true).optional(),
   /** The InvocationID of the run beside which the test ran. */
   invocation: z.string().optional(),
   /** A `pending` test may change the node, and so runs only after the confirmation. */

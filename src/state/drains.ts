@@ -1,6 +1,7 @@
 /** Chooses the targets of `:drain` and `:undrain`. */
 
-import { drainedServers, vanishedDrains } from '../diagnose/signals/drains.ts';
+import { plannedSteps } from '../act/plan/steps.ts';
+import { drainedServers, vanishedDrains } from '../diagnose/health/drains.ts';
 import type { ActionRequest, ActionTarget } from '../model/action.ts';
 import { targetName } from '../model/actions/action-name.ts';
 import type { Cluster } from '../model/cluster.ts';
@@ -37,10 +38,13 @@ export const drainRequest = (state: AppState): ActionRequest | string => {
 export const undrainRequest = (state: AppState): ActionRequest | string => {
   const selected = selectedTarget(state);
   const targets = undrainTargets(state.cluster);
+  // During an outage, the header offers this command for one particular server.
+  const offered = plannedSteps(state.cluster).find(({ action }) => action?.verb === 'undrain')?.action;
   if (selected?.kind === 'node' && targets.some(({ node }) => node === selected.node))
     return { verb: 'undrain', target: selected };
   const target =
     targets.find((one) => selected !== undefined && targetName(one) === targetName(selected)) ??
+    offered?.target ??
     targets.find(({ node }) => node === selected?.node) ??
     targets[0];
   return target === undefined ? 'no server is drained' : { verb: 'undrain', target };

@@ -4,9 +4,9 @@
  */
 
 import { type InterruptedRollout, serviceOfRemainingTargets } from '../act/audit/interrupted.ts';
+import { CANARY_CHOICES_MS } from '../act/plan/canary.ts';
 import { isOffered } from '../act/plan/eligibility.ts';
 import { rolloutName } from '../act/plan/rollout-text.ts';
-import { CANARY_CHOICES_MS } from '../act/rollout/canary.ts';
 import type { ActionRequest, ActionTarget, Plan, Verb } from '../model/action.ts';
 import { targetShortName } from '../model/actions/action-name.ts';
 import { isAdHoc } from '../model/actions/custom-command.ts';

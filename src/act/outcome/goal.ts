@@ -17,6 +17,8 @@ export type ActionEnd = {
   /** The last line that a custom command printed. It may hold a secret, so it is displayed but never stored. */
   readonly lastLine?: string;
   readonly exitCode?: number;
+  /** Only failing requests speak against the action. */
+  readonly isAboutRequests?: true;
   /** The command was sent, but the console stopped watching before the action ended. */
   readonly isAbandoned?: true;
   /** The names of the servers that the action has not put back into their load balancers. */

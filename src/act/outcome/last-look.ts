@@ -18,6 +18,7 @@ import { instancesWithUnits, serviceAt } from '../../model/topology/shared-unit-
 import type { UnitName } from '../../model/topology.ts';
 import { awaitsActivation, isFailing, isRunning, isTriggeredOneshot, isUp } from '../../model/unit-state.ts';
 import { rejectingPool } from '../plan/balancers.ts';
+import { CANARY_STAGE } from '../plan/canary.ts';
 import { touchedUnits } from '../plan/conflicts.ts';
 import type { RunnerOptions } from '../run/runner-options.ts';
 import { awaitFacts } from './await-facts.ts';
@@ -27,9 +28,6 @@ import { failureText, healthStatus, isNewRun, readableUnitIn } from './unit-stat
 
 /** How long the services get to answer the last look, ms. One lost response is no failure. */
 const LOOK_TIMEOUT_MS = 15_000;
-
-/** The `stage` of an action while it proves itself as a canary. */
-export const CANARY_STAGE = 'canary';
 
 /** One activation of a service's unit, which systemd identifies by its InvocationID. */
 export type Run = { readonly node: NodeName; readonly unit: UnitName; readonly invocation: string };
@@ -97,13 +95,20 @@ type LookRequest = {
 /** What worked when the action reached its goal. */
 type Watch = LookRequest & { readonly runs: readonly Run[]; readonly instances: readonly InstanceState[] };
 
-/** Says what has definitely gone wrong since the goal was reached; undefined if nothing has. */
-const relapseText = ({ options, runs, failuresBefore }: Watch, servesSinceMs: number): string | undefined => {
+const failure = ({ plan }: Watch, text: string): ActionEnd => ({
+  outcome: 'not-healthy',
+  message: `${plan.verb === 'run' ? 'the command ran' : verbs[plan.verb].pastTense}, but ${text}`,
+});
+
+/** Returns the result if a run has ended, or requests have begun to fail, since the goal was reached. */
+const relapseOf = (watch: Watch, servesSinceMs: number): ActionEnd | undefined => {
+  const { options, runs, failuresBefore } = watch;
   const cluster = options.cluster();
   const [endedRun] = runs.flatMap((run) => endOfRunText(cluster, run) ?? []);
-  return (
-    endedRun ?? (failuresBefore && worsenedRequestsText(cluster, failuresBefore, servesSinceMs + INTERVAL_MS))
-  );
+  if (endedRun !== undefined) return failure(watch, endedRun);
+  const requests =
+    failuresBefore && worsenedRequestsText(cluster, failuresBefore, servesSinceMs + INTERVAL_MS);
+  return requests === undefined ? undefined : { ...failure(watch, requests), isAboutRequests: true };
 };
 
 /** Says why a canary cannot be relied on; undefined if it can. A single failed check does not count. */
@@ -124,11 +129,6 @@ const canaryFaultText = (
   return fault;
 };
 
-const failure = ({ plan }: Watch, text: string): ActionEnd => ({
-  outcome: 'not-healthy',
-  message: `${plan.verb === 'run' ? 'the command ran' : verbs[plan.verb].pastTense}, but ${text}`,
-});
-
 const waitUntil = async (
   watch: Watch,
   decide: (sinceMs: number) => ActionEnd | undefined,
@@ -148,7 +148,9 @@ const proveCanary = (watch: Watch, canary: Canary, success: ActionEnd): Promise<
     watch.instances.flatMap((one) => (rejectingPool(cluster(), one) ? [] : one.id)),
   );
   return waitUntil(watch, () => {
-    const fault = relapseText(watch, servesSinceMs) ?? canaryFaultText(watch, acceptedIds);
+    const relapse = relapseOf(watch, servesSinceMs);
+    if (relapse !== undefined) return relapse;
+    const fault = canaryFaultText(watch, acceptedIds);
     if (fault !== undefined) return failure(watch, fault);
     const remainingMs = untilMs - clock.activeMs();
     if (remainingMs <= 0 || canary.signal.aborted) return success;
@@ -178,8 +180,8 @@ const lookOnceMore = (watch: Watch, success: ActionEnd): Promise<ActionEnd> => {
   const { servesSinceMs = clock.now() } = success;
   const deadlineMs = clock.activeMs() + LOOK_TIMEOUT_MS;
   return waitUntil(watch, (sinceMs) => {
-    const relapse = relapseText(watch, servesSinceMs);
-    if (relapse !== undefined) return failure(watch, relapse);
+    const relapse = relapseOf(watch, servesSinceMs);
+    if (relapse !== undefined) return relapse;
     // A poll of the same millisecond may have come before this look.
     const status = unconfirmedStatus(watch, sinceMs + 1);
     if (status === undefined) return success;

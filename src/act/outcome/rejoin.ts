@@ -11,7 +11,7 @@ import { isSshUp, membersOf } from '../../model/lookup.ts';
 import { changedUnits, changesOfKind } from '../../model/planned-change.ts';
 import { formatAge } from '../../model/text/durations.ts';
 import { plural } from '../../model/text/phrases.ts';
-import { serviceByName } from '../../model/topology/graph.ts';
+import { serviceByName, serviceByUnit } from '../../model/topology/graph.ts';
 import { hasUnit } from '../../model/topology/service-units.ts';
 import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
 import type { Service } from '../../model/topology.ts';
@@ -118,7 +118,7 @@ const rejectionText = (cluster: Cluster, { id, node }: InstanceState): string | 
 
 /**
  * Notes, before a command, how the instances that it restarts are connected. Resolves with the function that waits for
- * the same afterwards; undefined if the command restarts no instance. Never rejects.
+ * the same afterwards; undefined if there is nothing to wait for. Never rejects.
  */
 export const beginRejoinCheck = async (
   options: RunnerOptions,
@@ -128,7 +128,13 @@ export const beginRejoinCheck = async (
   const { cluster, clock } = options;
   const restarts = changesOfKind(plan.changes, 'restart').filter(({ staysDown }) => staysDown === undefined);
   const instances = instancesWithUnits(cluster(), plan.target.node, changedUnits(restarts));
-  if (instances.length === 0) return undefined;
+  // A reload may end open requests, which nginx counts as failures.
+  const reloads = changesOfKind(plan.changes, 'reload').filter(
+    ({ unit }) => !serviceByUnit(cluster().topology, unit)?.keepsOldConfiguration,
+  );
+  const reloaded = instancesWithUnits(cluster(), plan.target.node, changedUnits(reloads));
+  const exclusion = longestExclusion(cluster(), [...instances, ...reloaded]);
+  if (instances.length === 0 && exclusion === undefined) return undefined;
   const acceptedInstances = instances.filter(
     (one) => isUp(one.unit) && rejectingPool(cluster(), one) === undefined,
   );
@@ -142,7 +148,6 @@ export const beginRejoinCheck = async (
   const members = candidates.filter((member) => requiredPeerCount(before, member) > 0);
   const isUnread = options.listConnections !== undefined && !isComplete(before, candidates);
   const gap = isUnread ? ['its peer connections could not be compared'] : [];
-  const exclusion = longestExclusion(cluster(), instances);
   const timeoutMs = commandTimeoutMs(options, plan) + (exclusion?.ms ?? 0);
 
   return async (success, onProgress) => {

@@ -9,12 +9,17 @@ import {
   instanceTraffic,
   isOnlySlow,
   OUTAGE_SHARE,
+  servicesWithFailures,
 } from '../../diagnose/signals/requests.ts';
 import { pause } from '../../lib/pause.ts';
+import type { Plan } from '../../model/action.ts';
 import { isGoodOutcome } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { isSshUp, membersOf } from '../../model/lookup.ts';
+import { changedUnits } from '../../model/planned-change.ts';
+import { allDependencies } from '../../model/topology/graph.ts';
+import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import type { RunnerOptions } from '../run/runner-options.ts';
 import { ABANDONED, type ActionEnd } from './goal.ts';
@@ -63,6 +68,16 @@ export const worsenedRequestsText = (
     return hasGrown && failures.some(({ lastMs }) => lastMs > sinceMs);
   });
   return failing && failingRequestsText(failing, cluster);
+};
+
+/** Whether requests fail at a service that the plan changes, or at one that depends on such a service. */
+export const hasOwnFailingRequests = (cluster: Cluster, { target, changes }: Plan): boolean => {
+  const changed = instancesWithUnits(cluster, target.node, changedUnits(changes)).map(
+    ({ service }) => service,
+  );
+  return servicesWithFailures(cluster).some(({ service }) =>
+    [service, ...allDependencies(cluster.topology, service)].some((name) => changed.includes(name)),
+  );
 };
 
 /**
@@ -135,7 +150,7 @@ export const createRequestVerifier = (options: RequestOptions, pastTense: string
     // The first reading after the action may still count requests that failed during it.
     const newFailures = worsenedRequestsText(cluster(), before, endedMs + INTERVAL_MS);
     if (newFailures !== undefined)
-      return { outcome: 'not-healthy', message: `${pastTense}, but ${newFailures}` };
+      return { outcome: 'not-healthy', message: `${pastTense}, but ${newFailures}`, isAboutRequests: true };
     if (before.size === 0) return { ...end, servesSinceMs: endedMs };
     const failures = worsenedRequestsText(cluster());
     const isSilent = silentServices(cluster()).some((service) => before.has(service));

@@ -3,7 +3,7 @@
  * which starts a new run without waiting for it. A whole node gets a bring-up, which starts all that is down. Pure.
  */
 
-import { drainsInFrontOf } from '../../diagnose/signals/drains.ts';
+import { drainsInFrontOf } from '../../diagnose/health/drains.ts';
 import type { ActionTarget, Verb } from '../../model/action.ts';
 import { rightsRefusals } from '../../model/actions/permissions.ts';
 import type { Cluster } from '../../model/cluster.ts';

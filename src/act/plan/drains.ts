@@ -4,8 +4,8 @@
  * service: one that somebody else has disabled is left alone. Pure.
  */
 
+import { instancesBehind, vanishedDrains } from '../../diagnose/health/drains.ts';
 import { canTakeOver } from '../../diagnose/health/serving.ts';
-import { instancesBehind, vanishedDrains } from '../../diagnose/signals/drains.ts';
 import type { Plan } from '../../model/action.ts';
 import { targetPhrase } from '../../model/actions/action-name.ts';
 import { verbs } from '../../model/actions/verbs.ts';
@@ -101,14 +101,17 @@ const commandDrainName = ({ service, node }: InstanceState): string =>
 export const isRecordedAsDrained = ({ facts }: Cluster, instance: InstanceState): boolean =>
   facts.leftDrained.get(instance.node)?.some(({ name }) => name === commandDrainName(instance)) ?? false;
 
+const isAvailable = (cluster: Cluster, instance: InstanceState): boolean =>
+  canTakeOver(instance) &&
+  maintenanceFor(cluster, instanceSubject(instance)) === undefined &&
+  !isRecordedAsDrained(cluster, instance);
+
 const hasPeerInService = (input: DrainInput, front: InstanceState): boolean =>
   membersOf(input.cluster, front.service).some(
     (peer) =>
       peer !== front &&
-      canTakeOver(peer) &&
-      maintenanceFor(input.cluster, instanceSubject(peer)) === undefined &&
-      !isDrainedElsewhere(input, commandDrainName(peer)) &&
-      !isRecordedAsDrained(input.cluster, peer),
+      isAvailable(input.cluster, peer) &&
+      !isDrainedElsewhere(input, commandDrainName(peer)),
   );
 
 const commandDecision = (
@@ -214,10 +217,10 @@ export const drainsOf = (input: DrainInput): Pick<Plan, 'drains' | 'undrained'> 
   };
 };
 
-/** Warns of the end of a drain that this operator has not asked for, unless an action has merely left it behind. */
+/** Warns of the end of a drain that somebody else has caused. */
 const foreignDrainHazard = (changeSet: ChangeSet, { name }: Drain): string | [] => {
   const record = recordOf(changeSet, name);
-  if (record !== undefined && !(record.isDeliberate && record.by !== undefined)) return [];
+  if (record !== undefined && record.by === undefined) return [];
   return `${record?.by ?? 'somebody else'} has drained ${name}, and may need it to stay out of service`;
 };
 
@@ -253,7 +256,8 @@ export const hasWorkingPeers = (cluster: Cluster, { target, changes }: Plan): bo
     .map(({ service }) => membersOf(cluster, service).filter(({ node }) => node !== target.node))
     .every(
       (peers) =>
-        peers.length === 0 || peers.some((peer) => withLocalProxies(cluster, peer).every(canTakeOver)),
+        peers.length === 0 ||
+        peers.some((peer) => withLocalProxies(cluster, peer).every((one) => isAvailable(cluster, one))),
     );
 
 /** Whether the name that confirms the plan is asked for an outage, and not for some other risk. */

@@ -4,8 +4,8 @@
  * different nodes. Pure.
  */
 
+import { drainsInFrontOf } from '../../diagnose/health/drains.ts';
 import { canTakeOver } from '../../diagnose/health/serving.ts';
-import { drainsInFrontOf } from '../../diagnose/signals/drains.ts';
 import { loneLeader } from '../../diagnose/steps/alternatives.ts';
 import { isAwaitedLeader } from '../../diagnose/steps/promotion.ts';
 import type { ActionTarget, Plan } from '../../model/action.ts';

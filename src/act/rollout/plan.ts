@@ -13,10 +13,10 @@ import { instanceAt, isStandby } from '../../model/lookup.ts';
 import type { PlannedStep, Rollout, RolloutPlan, RolloutRequest } from '../../model/rollout.ts';
 import { plural } from '../../model/text/phrases.ts';
 import { staysDown } from '../../model/unit-state.ts';
+import { CANARY_CHOICES_MS, countCanaries } from '../plan/canary.ts';
 import { projectAfterStarts } from '../plan/hazards.ts';
 import { type PlanInput, planAction } from '../plan/plan.ts';
 import { roleLabel, rolloutName } from '../plan/rollout-text.ts';
-import { CANARY_CHOICES_MS, countCanaries } from './canary.ts';
 import { highestRisk, withRestoredVotes, withSharedRisk, worstQuorumForecasts } from './forecast.ts';
 import { inRolloutOrder, orderSummary, roleOf } from './order.ts';
 

@@ -6,6 +6,7 @@
 import { targetName } from '../../model/actions/action-name.ts';
 import { isAdHoc } from '../../model/actions/custom-command.ts';
 import { rolloutOfAction, singlePlanOf } from '../../model/actions/rollouts.ts';
+import { isGoodOutcome } from '../../model/actions/verbs.ts';
 import type { Rollout, RolloutPlan } from '../../model/rollout.ts';
 import { recordHeader } from '../audit/records.ts';
 import type { Audit } from '../audit-file/audit.ts';
@@ -22,6 +23,11 @@ export type RolloutsOptions = Omit<SchedulerOptions, 'runner'> & {
 };
 
 export type Rollouts = ReturnType<typeof createRollouts>;
+
+/** Whether the rollout has neither completed nor failed. A step that was only abandoned can be repeated. */
+const mayContinue = ({ state, steps }: Rollout): boolean =>
+  state !== 'done' &&
+  steps.every(({ action }) => !action || action.outcome === 'cancelled' || isGoodOutcome(action.outcome));
 
 export const createRollouts = (options: RolloutsOptions) => {
   const { runner, clock, audit } = options;
@@ -63,7 +69,7 @@ export const createRollouts = (options: RolloutsOptions) => {
       outcome: endedRollout.state === 'done' ? 'done' : 'stopped',
       message: endedRollout.message,
       durationMs: Math.round(clock.monotonic() - startedAtMs),
-      ...(interruptedIds.has(id) && { interrupted: true }),
+      ...(interruptedIds.has(id) && mayContinue(endedRollout) && { interrupted: true }),
     });
     if (endWrite.ok) return endedRollout;
     return scheduler.close({

@@ -15,11 +15,11 @@ import { awaitFacts, IDLE } from '../outcome/await-facts.ts';
 import { endOfRunText, type Run, runsOf } from '../outcome/last-look.ts';
 import { requestCostText } from '../outcome/request-cost.ts';
 import { awaitsRequests } from '../outcome/requests.ts';
+import { isCanaryBatch } from '../plan/canary.ts';
 import { stopsNoRunningUnit } from '../plan/conflicts.ts';
 import { RECOVERING, stepLabel } from '../plan/rollout-text.ts';
 import type { ExecuteOptions, Runner } from '../run/run.ts';
 import type { RunnerOptions } from '../run/runner-options.ts';
-import { isCanaryBatch } from './canary.ts';
 import { dueFixStep, fixBaseline, fixStepObstacle, hasOutageEnded, isRecovering } from './fix.ts';
 import {
   type Baseline,
@@ -127,10 +127,10 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
   let rollout = initial;
   /** Aborted when a step ends or the operator intervenes, so that the current wait starts over. */
   let interruption = new AbortController();
-  /** Aborted with the rollout, which then does not wait for the end of a timer's job or of a fix's start. */
+  /** Aborted with the rollout, which then does not wait for the end of a timer's job. */
   const rolloutAbort = new AbortController();
-  /** Aborted when the operator ends the rollout, so that no step is left for a canary to protect. */
-  const canaryAbort = new AbortController();
+  /** Aborted only when the operator ends the rollout, which then waits neither for a canary nor for a fix's start. */
+  const operatorAbort = new AbortController();
   let provedSteps: readonly ProvedStep[] = [];
   /** When each step of a fix that stops no running unit began, by the name of its target. */
   const startTimesMs = new Map<string, number>();
@@ -200,10 +200,10 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
   const requestFor = (step: Plan, stepNumber: number, isNonDisruptiveFix: boolean): ExecuteOptions => ({
     ...request,
     awaitsJobEnd: step.isJob && plan.gated && !isFix ? rolloutAbort.signal : undefined,
-    signal: isNonDisruptiveFix ? rolloutAbort.signal : undefined,
+    signal: isNonDisruptiveFix ? operatorAbort.signal : undefined,
     canary:
       plan.canaryMs && isCanary(options.cluster(), rollout, stepNumber)
-        ? { ms: plan.canaryMs, signal: canaryAbort.signal }
+        ? { ms: plan.canaryMs, signal: operatorAbort.signal }
         : undefined,
     // Missing readings were accepted for the moment of the confirmation, and not for a later interruption.
     uncheckedNodes: isNonDisruptiveFix || stepNumber <= plan.batch ? request.uncheckedNodes : undefined,
@@ -322,7 +322,8 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
   const earlyEnding = (): Ending => {
     const hasAbandonedStep = rollout.steps.some(({ action }) => action?.outcome === 'cancelled');
     if (hasFatalFailure || hasAbandonedStep) return failedEnding();
-    return stoppedEnding(canaryAbort.signal.aborted ? 'aborted' : 'interrupted');
+    if (operatorAbort.signal.aborted) return stoppedEnding('aborted');
+    return isFix || rollout.steps.some(isWaiting) ? stoppedEnding('interrupted') : endingAfterLastStep();
   };
 
   const endingAfterLastStep = (): Ending => (hasFailedNode ? failedEnding() : doneEnding());
@@ -372,11 +373,11 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
     close,
     /**
      * Passes on a request. A pause or an abort still waits for the steps that interrupt a unit. `interrupt` is an abort
-     * that lets a canary finish, because a later console may continue the rollout.
+     * that lets a canary and the starts of a fix finish, because nobody is left to put their servers back.
      */
     steer: (request: 'pause' | 'resume' | 'abort' | 'interrupt'): void => {
       if (rollout.endedAtMs !== undefined || rollout.pendingRequest === 'abort') return;
-      if (request === 'abort') canaryAbort.abort();
+      if (request === 'abort') operatorAbort.abort();
       const command = request === 'interrupt' ? 'abort' : request;
       interruption.abort();
       if (command !== 'resume') updateRollout({ pendingRequest: command });

@@ -1,5 +1,5 @@
 /**
- * Writes the result with which a rollout ends, in at most two statements about the present. Its steps are on the details
+ * Writes the result with which a rollout ends, which says how its targets are now. Its steps are on the details
  * page. Pure.
  */
 

@@ -11,6 +11,7 @@ import { runTestCommand } from '../../observe/software/config-tests.ts';
 import type { SshConnection } from '../../observe/ssh/types.ts';
 import type { ActionEnd } from '../outcome/goal.ts';
 import { configTestProblem } from '../plan/config-tests.ts';
+import { RECHECK_AFTER_MS } from './fresh-results.ts';
 
 type TestRequest = {
   /** The tests as the audit record lists them. */
@@ -23,8 +24,6 @@ type TestRequest = {
   readonly onProgress: (message: string) => void;
 };
 
-/** After tests that took longer than this, the plan is checked against the cluster once more, ms. */
-const RECHECK_AFTER_MS = 3000;
 const ONLY_TESTED = 'only the configuration test was sent';
 
 /** Resolves with the end of the action if its commands must not be sent. Never rejects. */

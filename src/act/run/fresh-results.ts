@@ -26,6 +26,8 @@ const RESPONSE_TIMEOUT_MS = 15_000;
 const BRIEF_READING_MS = 1000;
 /** The same for the members' responses. The check of a member that has just died needs this long to time out. */
 const BRIEF_RESPONSE_MS = 3000;
+/** After a test or a drain that took longer than this, the plan is checked against the cluster once more, ms. */
+export const RECHECK_AFTER_MS = 3000;
 const MAX_LISTED_NAMES = 3;
 
 /** Returns a function that awaits a reading: briefly if there are `uncheckedNodes`, and otherwise to its end. */

@@ -7,24 +7,25 @@
 import type { Action, Plan } from '../../model/action.ts';
 import { isGoodOutcome, isNonBlockingVerb } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
+import type { ConfigTestResult } from '../../model/config-test.ts';
 import type { SshConnection } from '../../observe/ssh/types.ts';
 import { type ActionEnd, withNotes } from '../outcome/goal.ts';
 import { createGroupVerifier } from '../outcome/groups.ts';
 import { beginLastLook, type Canary, lostPeerText } from '../outcome/last-look.ts';
 import type { Comparison } from '../outcome/regression.ts';
 import { requestCostText } from '../outcome/request-cost.ts';
-import { awaitAccessLogs, requestFailuresByService } from '../outcome/requests.ts';
+import { awaitAccessLogs, hasOwnFailingRequests, requestFailuresByService } from '../outcome/requests.ts';
 import { trackAction } from '../outcome/track.ts';
 import { stopsNoRunningUnit } from '../plan/conflicts.ts';
 import type { AdHocOptions } from './ad-hoc.ts';
+import { runPendingTests } from './config-tests.ts';
 import { createDrainer, type Drainer } from './drain.ts';
+import { RECHECK_AFTER_MS } from './fresh-results.ts';
+import { awaitOwnAttempt } from './own-attempt.ts';
 import type { RunnerOptions } from './runner-options.ts';
 import { sendCommands } from './send.ts';
 
 export const NOT_SENT: ActionEnd = { outcome: 'cancelled', message: 'cancelled: nothing was sent' };
-
-/** After a drain that took longer than this, the plan is checked against the cluster once more, ms. */
-const RECHECK_AFTER_MS = 3000;
 
 type PerformRequest = AdHocOptions & {
   /** The sudo password, if one is needed. */
@@ -33,6 +34,8 @@ type PerformRequest = AdHocOptions & {
   readonly awaitsJobEnd?: AbortSignal | undefined;
   /** Set if the action is the first step of a rollout that could spread a bad version. */
   readonly canary?: Canary | undefined;
+  /** The configuration tests, as the audit record lists them. */
+  readonly tests: readonly ConfigTestResult[];
   readonly comparisons: readonly (Comparison | undefined)[];
   /** Polls the cluster, and resolves with the objections to the plan. */
   readonly checkAgain: () => Promise<readonly string[]>;
@@ -113,7 +116,10 @@ const verifyInService = async (
   if (plan.customCommand?.reboots && isGoodOutcome(end.outcome))
     await awaitAccessLogs(options, restoredAtMs, signal, onProgress);
   end = await lookOnceMore(end);
-  if (end.outcome === 'not-healthy' || end.outcome === 'failed') await drainer.withdrawAll();
+  const hasFailed = end.outcome === 'not-healthy' || end.outcome === 'failed';
+  // The failing requests of an unrelated service stop a rollout, but a drain would not help them.
+  if (hasFailed && (!end.isAboutRequests || hasOwnFailingRequests(options.cluster(), plan)))
+    await drainer.withdrawAll();
   return end;
 };
 
@@ -190,6 +196,11 @@ export const performAction = async (
   const drainer = createDrainer(options, plan, { signal, onProgress });
   const performance = { ...request, options, plan, connection, drainer };
   if (signal.aborted) return drainer.describe(NOT_SENT);
+  const preparation = { ...request, onProgress };
+  const unsentEnd =
+    (await awaitOwnAttempt(options, plan, preparation)) ??
+    (await runPendingTests(options.clock, plan, connection, preparation));
+  if (unsentEnd !== undefined) return drainer.describe(unsentEnd);
   const before = options.cluster();
   if (plan.drains !== undefined) {
     onSend();

@@ -28,9 +28,7 @@ import { isIdleAction, touchedUnits } from '../plan/conflicts.ts';
 import { planAction } from '../plan/plan.ts';
 import { acceptingUnread } from '../plan/unchecked.ts';
 import { claimAction } from './claim.ts';
-import { runPendingTests } from './config-tests.ts';
 import { checkWithFreshResults, readingLimit, withoutExpiry } from './fresh-results.ts';
-import { awaitOwnAttempt } from './own-attempt.ts';
 import { NOT_SENT, performAction } from './perform.ts';
 import { policyObjections } from './policy.ts';
 import type { RunnerOptions } from './runner-options.ts';
@@ -99,7 +97,7 @@ const invocationsOf = ({ facts }: Cluster, plan: Plan): Readonly<Record<UnitName
     }),
   );
 
-/** Returns the fields of an intent record about the tests that have just run or run next, and about the servers to be drained. */
+/** Returns the fields of an intent record about the configuration tests, and about the servers to be drained. */
 const preparationFields = (cluster: Cluster, { changes, drains }: Plan) => {
   const configTests = configTestsOf(cluster, changes);
   return {
@@ -307,23 +305,19 @@ export const createRunner = (options: RunnerOptions) => {
       checkAgain,
     });
     if (!claim.ok) return refusal(claim.objections);
-    const onProgress = (message: string): void => update(execution, { message });
-    const preparation = { tests, input: password?.input, signal, checkAgain, onProgress };
-    const end =
-      (await awaitOwnAttempt(options, plan, preparation)) ??
-      (await runPendingTests(clock, plan, connection, preparation)) ??
-      (await performAction(options, plan, connection, {
-        ...pick(request, 'onOutput', 'awaitsJobEnd', 'canary'),
-        signal,
-        terminate: execution.termination.signal,
-        input: password?.input,
-        comparisons,
-        checkAgain,
-        onSend: () => {
-          execution.hasSent = true;
-        },
-        onChange: (change) => update(execution, change),
-      }));
+    const end = await performAction(options, plan, connection, {
+      ...pick(request, 'onOutput', 'awaitsJobEnd', 'canary'),
+      signal,
+      terminate: execution.termination.signal,
+      input: password?.input,
+      tests,
+      comparisons,
+      checkAgain,
+      onSend: () => {
+        execution.hasSent = true;
+      },
+      onChange: (change) => update(execution, change),
+    });
     if (end.outcome === 'failed') options.password?.requireVerification(connection.node);
 
     const auditResult = await audit.write(outcomeRecord(execution, end, startedAtMs));

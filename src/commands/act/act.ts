@@ -57,7 +57,7 @@ const TARGET_HELP: Readonly<Record<ActionTarget['kind'], readonly Row[]>> = {
 const ACTION_EXITS: readonly Row[] = [
   ['0', 'done and healthy; with --dry-run: the action is allowed'],
   ['1', 'the action failed, a target is not healthy, or not all targets are done'],
-  ['2', 'refused; nothing was sent'],
+  ['2', 'refused; at most a configuration test was sent'],
   ['3', 'result unknown: effect not verified, connection lost, or watching ended'],
   ['77', 'read-only or not confirmed; nothing was sent'],
   ['129', 'the terminal hung up; the running step was finished first'],

@@ -7,8 +7,8 @@ import { instanceSubject } from '../../model/finding.ts';
 import { sentenceList } from '../../model/text/phrases.ts';
 import { serviceByName, serviceTitle } from '../../model/topology/graph.ts';
 import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
+import { type DrainedServer, drainedServers, vanishedDrains } from '../health/drains.ts';
 import { failedReloadsOn } from '../signals/after-actions.ts';
-import { type DrainedServer, drainedServers, vanishedDrains } from '../signals/drains.ts';
 import type { Detection, Detector } from './detector.ts';
 
 /** Describes the drained servers of one target. */

@@ -15,7 +15,7 @@ import { isNodeUnreachable, isUnhealthy, membersOf } from '../../model/lookup.ts
 import { plural, shortList } from '../../model/text/phrases.ts';
 import { allDependencies, serviceByName, serviceTitle } from '../../model/topology/graph.ts';
 import type { Service, Topology } from '../../model/topology.ts';
-import { isLocatedDrain } from '../signals/drains.ts';
+import { isLocatedDrain } from '../health/drains.ts';
 import { loggedBackends } from '../signals/log-errors.ts';
 import type { Detection, Detector } from './detector.ts';
 

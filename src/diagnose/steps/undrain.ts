@@ -5,8 +5,8 @@ import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import type { Finding } from '../../model/finding.ts';
 import { explainedBy, instancesAmong, instancesOn, membersOf } from '../../model/lookup.ts';
 import { maintenanceFor } from '../../model/maintenance-windows.ts';
+import { type DrainedServer, drainedServers, drainsInFrontOf } from '../health/drains.ts';
 import { canTakeOver } from '../health/serving.ts';
-import { type DrainedServer, drainedServers, drainsInFrontOf } from '../signals/drains.ts';
 import type { NextStep } from './proposal.ts';
 
 /** Returns the cause that has left one of the server's services without a working instance in service, if any. */

@@ -192,7 +192,13 @@ export const backendsCollector = defineCollector({
       if (!knowsCurrentWorker && !hasBackendCheck) shell.reportBlindSpot(INCOMPLETE_HISTORY);
       const drained = await locateDrains(run, unit, reader);
       const backends = backendsAt(reader.log, clock.now());
-      readings.push({ unit, invocation, backends, ...(drained.length > 0 && { drained }) });
+      readings.push({
+        unit,
+        invocation,
+        backends,
+        ...(drained.length > 0 && { drained }),
+        ...(!knowsCurrentWorker && { isIncomplete: true as const }),
+      });
     }
     return readings;
   },

@@ -164,7 +164,13 @@ export const configTestsCollector = defineCollector({
       // The command is that of the old unit file, so a pass may be about other files than the next start reads.
       const isOutdated = outcome.state === 'passed' && facts?.needsReload;
       const result = isOutdated ? notRun('only the files that its old unit file names have passed') : outcome;
-      results.push({ unit, invocation: facts?.invocation, ...result });
+      const usesOldUnitFile = result.state === 'pending' && facts?.needsReload === true;
+      results.push({
+        unit,
+        invocation: facts?.invocation,
+        ...result,
+        ...(usesOldUnitFile && { usesOldUnitFile }),
+      });
     }
     const isReplaced = ({ unit }: ConfigTestResult): boolean => results.some((one) => one.unit === unit);
     const previous = cluster?.facts.configTests.get(node.name) ?? [];

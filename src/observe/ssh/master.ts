@@ -60,10 +60,17 @@ export type MasterOptions = {
 /** ssh shares the terminal here, so Ctrl-C at its prompt ends it directly. */
 const INTERRUPTED: SshFailure = { kind: 'cancelled', detail: 'interrupted on the terminal', remedy: '' };
 
+/**
+ * An ssh that prompts shares the terminal, and so gets its SIGHUP. A running action needs the connection to put its
+ * server back, and nobody could log in again.
+ */
+const IGNORING_HANG_UP = ['sh', '-c', 'trap "" HUP; exec "$@"', 'sh'];
+
 /** Starts ssh and collects its messages. Does not wait for the login. */
 const spawnMaster = async ({ argv, endpoint, onLine }: MasterOptions) => {
   const execa = await execaInTurn();
-  const child = execa('ssh', argv, {
+  const [file = 'ssh', ...args] = [...(onLine ? IGNORING_HANG_UP : []), 'ssh', ...argv];
+  const child = execa(file, args, {
     stdin: 'ignore',
     stdout: 'ignore',
     stderr: 'pipe',

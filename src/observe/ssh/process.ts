@@ -35,7 +35,7 @@ export const killOnExit = (child: Killable, ended: Promise<unknown>): void => {
 export const endSsh = (ssh: Killable & { readonly pid?: number | undefined }): void => {
   const childPids = tryRead(() => readFileSync(`/proc/${ssh.pid}/task/${ssh.pid}/children`, 'utf8'));
   if (!ssh.kill() || !childPids.ok) return;
-  for (const pid of childPids.value.match(/\d+/gu) ?? []) tryRead(() => process.kill(Number(pid), 'SIGHUP'));
+  for (const pid of childPids.value.match(/\d+/gu) ?? []) tryRead(() => process.kill(Number(pid)));
 };
 
 let lastTurn: Promise<unknown> = Promise.resolve();

@@ -1,6 +1,6 @@
 /** Sums up a rollout in one line, for the status bar and the title of its page. */
 
-import { CANARY_STAGE } from '../../act/outcome/last-look.ts';
+import { CANARY_STAGE } from '../../act/plan/canary.ts';
 import { actionCountText, rolloutName, rolloutText } from '../../act/plan/rollout-text.ts';
 import { offersKill } from '../../act/plan/stuck-stops.ts';
 import { targetName } from '../../model/actions/action-name.ts';

@@ -11,6 +11,8 @@ import { type Detail, type Entry, labelledEntries, optionalEntry, spanText } fro
 const nodesOf = (items: readonly { readonly node: string }[]): string =>
   listNodes([...new Set(items.map(({ node }) => node))]);
 
+const OLD_UNIT_FILE_WARNING = 'That test covers only the files that the old unit file names.';
+
 /** A failed test has no entry here, because it is a refusal or a hazard. */
 const testEntries = (plans: readonly Plan[], detail: Detail): readonly Entry[] => {
   const results = plans.flatMap(({ target: { node }, configTests = [] }) =>
@@ -34,6 +36,11 @@ const testEntries = (plans: readonly Plan[], detail: Detail): readonly Entry[] =
   return [
     ...optionalEntry('test', passed.length > 0 && failed.length === 0 ? passedText : undefined, 'ok'),
     ...optionalEntry('test', pending.length > 0 && failed.length === 0 ? pendingText : undefined),
+    ...optionalEntry(
+      'test',
+      pending.some((one) => one.usesOldUnitFile) ? OLD_UNIT_FILE_WARNING : undefined,
+      'degraded',
+    ),
     ...labelledEntries('test', notRunTexts, 'degraded'),
   ];
 };
@@ -46,7 +53,7 @@ const daemonReloadEntries = (plans: readonly Plan[]): readonly Entry[] => {
   return optionalEntry('unit file', targets.length === 0 ? undefined : text);
 };
 
-const OLD_WORKER_WARNING = `An HAProxy worker from before a reload still has requests. They fail if they take more than another ${spanText(DRAIN_WAIT_MS)}.`;
+const OLD_WORKER_WARNING = `An HAProxy worker from before a reload still runs. Its requests fail if they take more than another ${spanText(DRAIN_WAIT_MS)}.`;
 
 /** Returns the promise of a drain, or the warning that requests will fail. */
 const drainEntries = (plans: readonly Plan[], detail: Detail): readonly Entry[] => {

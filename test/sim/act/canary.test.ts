@@ -35,6 +35,24 @@ it('a step that dies after its success ends the rollout before the last old inst
   expect(exitCode).toBe(1);
 });
 
+it('a rollout whose canary dies after a hang-up is not offered for continuation', async () => {
+  const { cluster, rollout, crashFirst } = await startRollout();
+  rollout.hangUp();
+  await cluster.clock.advance(25_000);
+  await crashFirst();
+  await rollout.ended();
+  expect(outcomes(cluster)).toEqual(['node01 not-healthy']);
+  expect(cluster.audit().at(-1)).not.toHaveProperty('interrupted');
+});
+
+it('a rollout is complete if its terminal hangs up during the last step', async () => {
+  const { cluster, rollout } = await startRollout('--canary', '0');
+  await untilUnitState(cluster, 'node03', 'plasmavmc', 'activating');
+  rollout.hangUp();
+  await rollout.ended();
+  expect(cluster.audit().at(-1)).toMatchObject({ phase: 'rollout-end', outcome: 'done' });
+});
+
 it('only the first instance is a canary', async () => {
   const { cluster, rollout } = await startRollout();
   const { exitCode, stdout } = await rollout.ended();
@@ -45,7 +63,7 @@ it('only the first instance is a canary', async () => {
 it('the confirmation names the canary, and a key shortens its wait', async () => {
   const { screen, audit, clock } = await openSimulated();
   expect(withoutLayout(await screen.press('g', 'r'))).toContain('is a canary: it must work for 30 s');
-  await screen.press('left');
+  await screen.press('ctrl-t');
   await screen.until('must work for 10 s');
   await confirmDialog(screen);
   await screen.until(/as the canary, it must work for another \d s/u);

@@ -8,6 +8,7 @@ import { describe, expect, it } from 'vitest';
 import {
   awaitsRequests,
   createRequestVerifier,
+  hasOwnFailingRequests,
   nodesWithUnreadRequests,
   requestFailuresByService,
   worsenedRequestsText,
@@ -16,6 +17,7 @@ import { hasOutageEnded } from '../../../src/act/rollout/fix.ts';
 import { baselineOf, whyGateIsClosed } from '../../../src/act/rollout/health-gate.ts';
 import { whatIf } from '../../../src/diagnose/what-if/what-if.ts';
 import { systemClock } from '../../../src/lib/clock.ts';
+import type { Plan } from '../../../src/model/action.ts';
 import type { Observation } from '../../../src/model/observation.ts';
 import type { RolloutStep } from '../../../src/model/rollout.ts';
 import type { PeerWait, RequestFailure, UnitTraffic } from '../../../src/model/traffic.ts';
@@ -141,6 +143,15 @@ describe('failing requests', () => {
 describe('after an action', () => {
   const failing = (failedShare: number, overrides: Partial<RequestFailure> = {}) =>
     evaluateSiteWith([trafficOn('node02', { failedShare, failures: [requestFailure(overrides)] })]);
+
+  it.each([
+    ['web.service', true],
+    ['proxy.service', false],
+  ])('the failing requests of web count against a restart of %s: %s', (unit, expected) => {
+    const changes = [{ kind: 'restart', node: 'node01', unit, origin: 'named' }];
+    const plan = { target: { node: 'node01' }, changes } as unknown as Plan;
+    expect(hasOwnFailingRequests(failing(0.5), plan)).toBe(expected);
+  });
 
   it('after an action, requests count as worse if failures appear or the failed share rises sharply', () => {
     const before = requestFailuresByService(failing(0.05));

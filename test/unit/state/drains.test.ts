@@ -39,5 +39,5 @@ it('an undrain on the row of a node is for all its servers', () => {
 });
 
 it('an undrain is refused if no server is drained', () => {
-  expect(undrainRequest(stateAt('iam node02', []))).toBe('no server was left drained');
+  expect(undrainRequest(stateAt('iam node02', []))).toBe('no server is drained');
 });

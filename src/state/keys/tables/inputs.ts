@@ -121,7 +121,8 @@ export const DIALOG_KEYS = [
     ),
   },
   {
-    chords: ['left'],
+    // A cursor key would be pressed by habit while a name is typed.
+    chords: ['ctrl-t'],
     command: 'shorten-canary',
     scopes: ['confirm', 'confirm-typed'],
     title: 'shorter wait',

@@ -14,7 +14,7 @@ import { afterPolls, evaluateWorld, START_MS, withSnapshot } from '../../../unit
 
 const SERVER = 'app on node01 in its balancer';
 
-const RECORDED_DRAIN: Observation = {
+const RECORDED_DRAIN = {
   kind: 'leftDrained',
   node: 'node01',
   response: [
@@ -25,7 +25,7 @@ const RECORDED_DRAIN: Observation = {
       isDeliberate: true,
     },
   ],
-};
+} as const satisfies Observation;
 
 const setUp = async (observations: readonly Observation[] = []) => {
   const balancer = mkdtempSync(join(tmpdir(), 'pt-balancer-'));
@@ -114,4 +114,24 @@ it('an undrain puts back the server that a drain has left out', async () => {
   });
   expect(readdirSync(balancer)).toEqual([]);
   expect(recordedOutcome()).not.toHaveProperty('leftDrained');
+});
+
+it('a restart that its configuration test refuses keeps the record of the drain that it would have ended', async () => {
+  const [{ isDeliberate: _, ...leftOver }] = RECORDED_DRAIN.response;
+  const test = {
+    unit: 'app.service',
+    invocation: 'first',
+    state: 'pending' as const,
+    detail: 'false',
+    argv: ['false'],
+  };
+  const { recordedOutcome, run } = await setUp([
+    { ...RECORDED_DRAIN, response: [leftOver] },
+    { kind: 'configTests', node: 'node01', response: [test] },
+  ]);
+  expect(await run('restart')).toMatchObject({
+    outcome: 'refused',
+    message: expect.stringContaining('has an error'),
+  });
+  expect(recordedOutcome()).toMatchObject({ leftDrained: [SERVER] });
 });

@@ -147,6 +147,19 @@ describe.skipIf(missingToolReason('sshd') !== undefined)('a ProxyCommand', () =>
     expect(connection.state().state).toBe('up');
   });
 
+  it('a connection that was opened with prompts survives the hang-up of the terminal', async () => {
+    const { connection, connections, path } = await failLoginAfter(SIGN_ON);
+    await expect.poll(connections.hasGivenUp).toBe(true);
+    writeFileSync(path('token'), '');
+    await connections.logIn({ onLine: () => {} });
+    const masterPid = execFileSync('pgrep', ['-P', `${process.pid}`, '-f', `ssh .*${path('')}`], {
+      encoding: 'utf8',
+    });
+    process.kill(Number(masterPid), 'SIGHUP');
+    expect(await connection.run(['true'], RUN_OPTIONS)).toMatchObject({ ok: true });
+    expect(process.kill(Number(masterPid), 0)).toBe(true);
+  });
+
   it('a ProxyCommand that times out silently is run again by the advised ":log in", but not by the start-up login', async () => {
     const { configFile, configure, path } = await setUpSshd();
     configure('ConnectTimeout 1');

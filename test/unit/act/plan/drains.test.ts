@@ -253,6 +253,14 @@ describe('a deliberate drain that a reload has ended', () => {
     expect(kindsIn(...ENDED, loggedDrain('node01', 'node01', START_MS))).not.toContain('drain-ended');
   });
 
+  it('is not concluded from a log whose beginning is lost', () => {
+    const response = [
+      { unit: 'haproxy.service', invocation: 'first', backends: [], isIncomplete: true as const },
+    ];
+    const kinds = kindsIn(...ENDED, { kind: 'backends', node: 'node01', response });
+    expect([kinds.includes('drain-ended'), kinds.includes('left-drained')]).toEqual([false, true]);
+  });
+
   it('is a hazard of a stop behind that server, and of no other', () => {
     const hazardsOf = (target: string) => planOn(site(...ENDED), 'stop', target).hazards;
     expect(hazardsOf('php-fpm@node01')).toEqual([`${SERVER} is no longer drained, so requests will fail`]);

@@ -3,6 +3,7 @@
  * instance of a service must work for a while if later steps would take its last old instance or its old majority. Pure.
  */
 
+import { drainsInFrontOf } from '../../diagnose/health/drains.ts';
 import type { Plan } from '../../model/action.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import { membersOf, passesChecks } from '../../model/lookup.ts';
@@ -14,10 +15,19 @@ import type { ServiceName } from '../../model/topology.ts';
 /** The times between which the operator can choose, ms. The first is the default. */
 export const CANARY_CHOICES_MS = [30_000, 10_000, 0] as const;
 
-/** Returns the instances that get new code or a new configuration. */
+/** The `stage` of an action while it proves itself as a canary. */
+export const CANARY_STAGE = 'canary';
+
+/** Returns the instances that get new code or a new configuration. One that stays drained proves and serves nothing. */
 const renewedInstances = (cluster: Cluster, plans: readonly Plan[]): readonly InstanceState[] =>
-  plans.flatMap(({ target, changes }) =>
-    instancesWithUnits(cluster, target.node, changedUnits(changesOfKind(changes, 'restart', 'reload'))),
+  plans.flatMap(({ target, changes, drains = [] }) =>
+    instancesWithUnits(
+      cluster,
+      target.node,
+      changedUnits(changesOfKind(changes, 'restart', 'reload')),
+    ).filter((instance) =>
+      drainsInFrontOf(cluster, instance).every(({ name }) => drains.some((one) => one.name === name)),
+    ),
   );
 
 /** The steps of a rollout, as seen from one batch. */
@@ -35,7 +45,11 @@ export const isCanaryBatch = (cluster: Cluster, { earlier, batch, later }: Batch
   const losesOldMajority = (service: ServiceName): boolean => {
     const members = membersOf(cluster, service);
     const kept = members.filter(
-      (one) => passesChecks(one) && !current.includes(one) && !following.includes(one),
+      (one) =>
+        passesChecks(one) &&
+        drainsInFrontOf(cluster, one).length === 0 &&
+        !current.includes(one) &&
+        !following.includes(one),
     );
     const needed = cluster.services.get(service)?.quorum?.needed ?? 0;
     return 2 * kept.length <= members.length || kept.length < needed;

@@ -10,7 +10,7 @@ import type { LeftDrained } from '../../model/drain-schema.ts';
 import { instanceSubject } from '../../model/finding.ts';
 import { instancesOn, isSshUp, membersOf, oncePerCluster } from '../../model/lookup.ts';
 import { serverMatcher, withLocalProxies } from '../../model/pool-members.ts';
-import { readingOfRun } from '../health/backends.ts';
+import { readingOfRun } from './backends.ts';
 
 /** A drained server. With `isForeign`, the audit log does not say who drained it, and `target` is its own instance. */
 export type DrainedServer = LeftDrained & { readonly isForeign?: true };
@@ -22,7 +22,7 @@ const readingOf = (cluster: ClusterHealth, { node, unit }: InstanceState) =>
 const isBackInService = (cluster: ClusterHealth, { name }: LeftDrained): boolean => {
   const balancer = cluster.instances.values().find((instance) => name.endsWith(balancerSuffix(instance)));
   const reading = balancer && readingOf(cluster, balancer);
-  if (balancer === undefined || reading === undefined) return false;
+  if (balancer === undefined || reading === undefined || reading.isIncomplete) return false;
   const inMaintenance = reading.backends.flatMap((backend) =>
     backend.unusable.flatMap((one) => (one.state === 'maintenance' ? { ...one, backend: backend.name } : [])),
   );
