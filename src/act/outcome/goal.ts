@@ -30,6 +30,8 @@ export type ActionEnd = {
 export const withNotes = (end: ActionEnd, ...notes: readonly string[]): ActionEnd =>
   notes.length === 0 ? end : { ...end, notes: [...(end.notes ?? []), ...notes] };
 
+export const NOT_SENT: ActionEnd = { outcome: 'cancelled', message: 'cancelled: nothing was sent' };
+
 export const ABANDONED: ActionEnd = {
   outcome: 'cancelled',
   message: 'no longer watched; systemd continues what was sent',

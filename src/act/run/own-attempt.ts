@@ -9,10 +9,9 @@ import type { UnitFacts } from '../../model/observation.ts';
 import { formatAge } from '../../model/text/durations.ts';
 import { isInRestartDelay, isStartDone, isStopping, isUp, phaseOf } from '../../model/unit-state.ts';
 import { awaitFacts, type FactsSource } from '../outcome/await-facts.ts';
-import type { ActionEnd } from '../outcome/goal.ts';
+import { type ActionEnd, NOT_SENT } from '../outcome/goal.ts';
 import { createGroupVerifier } from '../outcome/groups.ts';
 import { attemptUnderWay } from '../plan/attempts.ts';
-import { NOT_SENT } from './perform.ts';
 import { commandTimeoutMs, type RunnerOptions } from './runner-options.ts';
 
 const WAITING = "systemd's own attempt is running; the rerun follows if it fails";

@@ -9,7 +9,7 @@ import { isGoodOutcome, isNonBlockingVerb } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { ConfigTestResult } from '../../model/config-test.ts';
 import type { SshConnection } from '../../observe/ssh/types.ts';
-import { type ActionEnd, withNotes } from '../outcome/goal.ts';
+import { type ActionEnd, NOT_SENT, withNotes } from '../outcome/goal.ts';
 import { createGroupVerifier } from '../outcome/groups.ts';
 import { beginLastLook, type Canary, lostPeerText } from '../outcome/last-look.ts';
 import type { Comparison } from '../outcome/regression.ts';
@@ -24,8 +24,6 @@ import { RECHECK_AFTER_MS } from './fresh-results.ts';
 import { awaitOwnAttempt } from './own-attempt.ts';
 import type { RunnerOptions } from './runner-options.ts';
 import { sendCommands } from './send.ts';
-
-export const NOT_SENT: ActionEnd = { outcome: 'cancelled', message: 'cancelled: nothing was sent' };
 
 type PerformRequest = AdHocOptions & {
   /** The sudo password, if one is needed. */

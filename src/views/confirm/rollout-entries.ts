@@ -133,10 +133,10 @@ const batchText = (plan: RolloutPlan): string => {
 
 const canaryText = ({ canaryMs, batch }: RolloutPlan): string | undefined => {
   if (canaryMs === undefined) return undefined;
-  const subject = batch === 1 ? 'The first one' : 'The first batch';
+  const subject = batch === 1 ? 'The first' : 'The first batch';
   return canaryMs === 0
     ? 'There is no canary, so a version that fails after a few seconds may reach all instances.'
-    : `${subject} is a canary: it must work for ${spanText(canaryMs)} before the others follow.`;
+    : `${subject} is a canary: it must work for ${spanText(canaryMs)} before the rest follow.`;
 };
 
 /** Says how many steps run at a time, and what the rollout waits for between them. */
