@@ -79,6 +79,8 @@ it('after a hang-up, the running restart finishes and puts its server back', asy
   const session = await operator.open(120, 40);
   await session.until(HEALTHY);
   await session.press(...paletteKeys(`restart ${PHP} node02`));
+  await session.until(/Type "php8\.2-fpm"/u);
+  await session.press(...PHP);
   await confirmDialog(session);
   await expect.poll(() => serverStatus('node02')).toBe('DOWN');
   session.hangUp();
