@@ -306,7 +306,7 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
     report('gate', RECOVERING);
     if (isRecovering(cluster) || awaitsRequests(cluster, sinceMs)) wait.lastRecoveryAtMs = nowMs;
     const hasTimedOut = nowMs - wait.lastRecoveryAtMs >= SETTLE_MS || nowMs - wait.startedAtMs >= plan.gateMs;
-    return hasTimedOut ? stoppedEnding(notFixedText(cluster)) : undefined;
+    return hasTimedOut ? stoppedEnding(notFixedText(rollout, cluster)) : undefined;
   };
 
   /** Stops the rollout if the gate has been closed for too long. */
@@ -320,7 +320,8 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
   const failedEnding = (): Ending => ({ state: 'stopped', message: failedSummary(rollout) });
 
   const earlyEnding = (): Ending => {
-    const hasAbandonedStep = rollout.steps.some(({ action }) => action?.outcome === 'cancelled');
+    // The server of an abandoned step may be left drained, which only that step's result says.
+    const hasAbandonedStep = !isFix && rollout.steps.some(({ action }) => action?.outcome === 'cancelled');
     if (hasFatalFailure || hasAbandonedStep) return failedEnding();
     if (operatorAbort.signal.aborted) return stoppedEnding('aborted');
     return isFix || rollout.steps.some(isWaiting) ? stoppedEnding('interrupted') : endingAfterLastStep();

@@ -7,6 +7,7 @@ import { causeText } from '../../diagnose/reasons/cause-text.ts';
 import type { Action } from '../../model/action.ts';
 import { isGoodOutcome, verbs } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
+import { hasSubject } from '../../model/finding.ts';
 import type { Rollout, RolloutPlan, RolloutStep } from '../../model/rollout.ts';
 import { plural, sentenceList, shortList } from '../../model/text/phrases.ts';
 import { worsenedRequestsText } from '../outcome/requests.ts';
@@ -86,11 +87,19 @@ export const doneSummary = (rollout: Rollout, cluster: Cluster): string => {
   return result;
 };
 
-/** Returns "not fixed: chainfire on node02, failed, exit 3". */
-export const notFixedText = (cluster: Cluster): string => {
+/**
+ * Returns "not fixed: chainfire on node02, failed, exit 3". If the step for that cause has failed, its result takes the
+ * place of the cause, because it quotes the latest error.
+ */
+export const notFixedText = ({ plan, steps }: Rollout, cluster: Cluster): string => {
   const [cause] = cluster.causes;
-  const failures = worsenedRequestsText(cluster) ?? 'something is still down';
-  return `not fixed: ${cause === undefined ? failures : `${cause.where}, ${causeText(cause)}`}`;
+  if (cause === undefined) return `not fixed: ${worsenedRequestsText(cluster) ?? 'something is still down'}`;
+  const attempt = steps.find((step) => hasSubject(cause, step.plan.target))?.action;
+  const text =
+    attempt === undefined || isGoodOutcome(attempt.outcome)
+      ? `${cause.where}, ${causeText(cause)}`
+      : resultText(plan, attempt);
+  return `not fixed: ${text}`;
 };
 
 /** Names those of the `earlier` steps of a fix that cannot run now, each with its reason; empty if there are none. */

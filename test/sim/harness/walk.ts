@@ -18,6 +18,8 @@ export const documentedKeyPresser =
   (headings: readonly string[], screen: Screen) =>
   async (key: string, shows: RegExp): Promise<string> => {
     expect(guideSections(headings)).toContain(`\`${key}\``);
-    await screen.press(...(/^:./u.test(key) ? paletteKeys(key.slice(1)) : [key.replace('Ctrl-Y', 'ctrl-y')]));
+    await screen.press(
+      ...(/^:./u.test(key) ? paletteKeys(key.slice(1)) : [key.startsWith('Ctrl-') ? key.toLowerCase() : key]),
+    );
     return screen.until(shows, 30_000);
   };

@@ -91,14 +91,17 @@ const runFix = async ({ state, wait, run }: Incident, meanwhile = (): void => {}
   };
 };
 
+const skippedSteps = ({ steps }: Awaited<ReturnType<typeof runFix>>): readonly string[] =>
+  steps.flatMap(({ state, plan, skipReason = '' }) =>
+    state === 'skipped' ? `${actionName(plan)}: ${skipReason}` : [],
+  );
+
 /** Expects the steps to have run in the order that the confirmation displayed. */
 const expectPlannedOrder = ({
   plan,
   sent,
   sentAtMs,
   concurrentActions,
-  steps,
-  message,
 }: Awaited<ReturnType<typeof runFix>>): void => {
   const stages = new Map(plan.steps.map((step) => [actionName(step.plan), step.stage]));
   // The steps of one stage are shown under one number, and run side by side.
@@ -110,7 +113,6 @@ const expectPlannedOrder = ({
     for (const other of concurrentActions[name]?.filter(isRecent) ?? [])
       expect(stages.get(other)).toBe(stages.get(name));
   }
-  expect(message.includes('; not started ')).toBe(steps.some(({ state }) => state === 'skipped'));
 };
 
 describe('the plan of the fix', () => {
@@ -193,10 +195,9 @@ describe('the fix', () => {
       const incident = startIncident(3, scenario);
       incident.wait(seconds);
       const result = await runFix(incident);
-      expect(result).toMatchObject({
-        state: 'done',
-        message: expect.stringMatching(/; nothing is down(?:$|; not started .* \(no longer needed\)$)/u),
-      });
+      expect(result).toMatchObject({ state: 'done', message: 'nothing is down' });
+      for (const { skipReason } of result.steps.filter(({ state }) => state === 'skipped'))
+        expect(skipReason).toBe('no longer needed');
       expect(result.confirmationText).toBeUndefined();
       expect(incident.state().verdict).toBe('ok');
       expectPlannedOrder(result);
@@ -217,23 +218,23 @@ describe('the fix', () => {
     const result = await runFix(incident);
     expect(result.sent).toEqual(['bring-up node03', 'restart chainfire@node02']);
     expect(result.state).toBe('stopped');
-    expect(result.message).toMatch(
-      /^not fixed: .*; done bring up node03; restart chainfire@node02: failed; not started bring up node02 \(.+\)$/u,
-    );
+    expect(result.message).toBe('not fixed: restart chainfire@node02: failed');
+    expect(skippedSteps(result)).toEqual([expect.stringMatching(/^bring-up node02: ./u)]);
   });
 
-  it('when a step is no longer needed, the fix reports the skipped step in its progress and in its result', async () => {
+  it('when a step is no longer needed, the fix reports the skipped step in its progress and among its steps', async () => {
     const incident = startIncident();
     for (const node of ['node02', 'node03']) incident.systemctl(node, 'stop', 'fiberlb.service');
     incident.wait(30);
-    const { progressTexts, message } = await runFix(incident, () => {
+    const result = await runFix(incident, () => {
       incident.systemctl('node02', 'start', 'fiberlb.service');
       incident.wait(30);
     });
-    expect(progressTexts).toContain(
+    expect(result.progressTexts).toContain(
       'working on restart fiberlb@node03; skipped restart fiberlb@node02 (not needed at present)',
     );
-    expect(message).toMatch(/; nothing is down; not started restart fiberlb@node02 \(no longer needed\)$/u);
+    expect(result.message).toBe('nothing is down');
+    expect(skippedSteps(result)).toEqual(['restart fiberlb@node02: no longer needed']);
   });
 
   it('the fix restarts neither a service that recovered after the confirmation nor a service that stopped after the confirmation', async () => {

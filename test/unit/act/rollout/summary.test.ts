@@ -152,6 +152,7 @@ describe('the summary of a rollout', () => {
   });
 
   it('an unsuccessful fix reports "something is still down" if no cause is known', () => {
-    expect(notFixedText(sixNodes.cluster())).toBe('not fixed: something is still down');
+    const rollout = rolloutWithProgress(threeServices(TWO_FAILED).fix(), 'succeeded');
+    expect(notFixedText(rollout, sixNodes.cluster())).toBe('not fixed: something is still down');
   });
 });
