@@ -5,6 +5,7 @@
 
 import { SILENCE } from '../../analyse/episodes.ts';
 import { asObserved } from '../../diagnose/impact/dependants.ts';
+import { reasonText } from '../../diagnose/reasons/text.ts';
 import { logErrorsOf } from '../../diagnose/signals/log-errors.ts';
 import { pause } from '../../lib/pause.ts';
 import { skewMsOf } from '../../logs/align-clocks.ts';
@@ -72,10 +73,11 @@ const failureOf = (before: Cluster, cluster: Cluster, client: Client): string | 
   if (error !== undefined)
     return `${name} keeps logging a new error: ${sanitiseLine(messageOf(error.text), QUOTE_CHARS)}`;
   const instance = cluster.instances.get(client.id);
-  const { verdict, unit } = (instance && asObserved(instance)) ?? {};
+  const { verdict, reason, unit } = (instance && asObserved(instance)) ?? {};
   if (!client.isKnownDependant || (verdict !== 'down' && verdict !== 'degraded')) return undefined;
   const isDeliberate = (unit && isIdle(unit)) || maintenanceFor(cluster, instanceSubject(client));
-  return isDeliberate ? undefined : `${name}, which depends on it, is now ${verdict}`;
+  const state = [verdict, reasonText(reason)].filter(Boolean).join(', ');
+  return isDeliberate ? undefined : `${name}, which depends on it, is now ${state}`;
 };
 
 const logLinesOf = ({ facts }: Cluster, { node, unit }: Client): readonly LogLine[] =>
@@ -92,6 +94,9 @@ const hasRecentError = (before: Cluster, cluster: Cluster, client: Client): bool
   const knownTemplates = new Set(recordsOf(logLinesOf(before, client)).map(({ text }) => templateOf(text)));
   return errors.some(({ text }) => !knownTemplates.has(templateOf(text)));
 };
+
+const progressText = (failure: string | undefined): string =>
+  failure === undefined ? 'healthy, checking the other services' : `running, but ${failure}`;
 
 /**
  * Notes which other services work before an action. The returned function turns a success into `not-healthy` if one of
@@ -124,7 +129,7 @@ export const createClientVerifier = (
         nextPollMs = waitedMs + POLL_EVERY_MS;
         for (const node of new Set(clients.filter(awaitsHealthCheck).map((client) => client.node)))
           pollNow(node);
-        onProgress('healthy, checking the other services');
+        onProgress(progressText(failure));
       }
       await pause(CHECK_EVERY_MS, signal);
     }

@@ -10,9 +10,9 @@ import type { Plan } from '../../model/action.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import { isGoodOutcome, verbs } from '../../model/actions/verbs.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
+import { isCheckedByDocker } from '../../model/containers.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import { isSshUp, membersOf, passesChecks } from '../../model/lookup.ts';
-import { changedUnits } from '../../model/planned-change.ts';
+import { isSshUp, passesChecks } from '../../model/lookup.ts';
 import { formatAge } from '../../model/text/durations.ts';
 import { instancesWithUnits, serviceAt } from '../../model/topology/shared-unit-names.ts';
 import type { UnitName } from '../../model/topology.ts';
@@ -22,8 +22,13 @@ import { CANARY_STAGE } from '../plan/canary.ts';
 import { touchedUnits } from '../plan/conflicts.ts';
 import type { RunnerOptions } from '../run/runner-options.ts';
 import { awaitFacts } from './await-facts.ts';
-import { ABANDONED, type ActionEnd, NO_DATA, type UnitStatus } from './goal.ts';
-import { type RequestFailuresByService, worsenedRequestsText } from './requests.ts';
+import { ABANDONED, type ActionEnd, NO_DATA, type UnitStatus, withNotes } from './goal.ts';
+import {
+  awaitAccessLogs,
+  REQUESTS_WINDOW_MS,
+  type RequestFailuresByService,
+  worsenedRequestsText,
+} from './requests.ts';
 import { failureText, healthStatus, isNewRun, readableUnitIn } from './unit-status.ts';
 
 /** How long the services get to answer the last look, ms. One lost response is no failure. */
@@ -60,21 +65,6 @@ export const endOfRunText = ({ facts }: Cluster, run: Run): string | undefined =
   if (!isUp(unit) && (isFailing(unit) || resultText(unit) !== '')) return `${name} has ${failureText(unit)}`;
   if (isNewRun(unit, { ...unit, invocation: run.invocation })) return `${name} has ended and started again`;
   return isUp(unit) ? undefined : `${name} has stopped`;
-};
-
-/** Names an instance of a changed service on another node that worked `before` and is down `after`. Pure. */
-export const lostPeerText = (
-  before: Cluster,
-  after: Cluster,
-  { target, changes }: Plan,
-): string | undefined => {
-  const peer = instancesWithUnits(before, target.node, changedUnits(changes))
-    .flatMap(({ service }) => membersOf(before, service))
-    .find(
-      (one) =>
-        one.node !== target.node && passesChecks(one) && after.instances.get(one.id)?.verdict === 'down',
-    );
-  return peer && `${peer.service} on ${peer.node} has gone down meanwhile`;
 };
 
 /** The time for which a canary must work, ms. `signal` ends that wait early, because no step will follow. */
@@ -174,17 +164,40 @@ const unconfirmedStatus = (
   ].find(({ outcome }) => outcome !== 'succeeded');
 };
 
+/** Says for which services a success means no more than an open port, or a running process. */
+const coverageNotes = ({ options, instances }: Watch): readonly string[] =>
+  instances.flatMap((instance) => {
+    const { service, checks } = instance;
+    if (isCheckedByDocker([instance])) return [];
+    if (checks.length === 0) return `${service} has no health check, so it is only known to run`;
+    const { facts } = options.cluster();
+    const isPortOnly = checks.every(({ id }) => facts.checks.get(id)?.target.spec.kind === 'tcp');
+    return isPortOnly ? `only the port of ${service} was checked` : [];
+  });
+
 /** Resolves with `success` if new polls confirm it. */
-const lookOnceMore = (watch: Watch, success: ActionEnd): Promise<ActionEnd> => {
-  const { clock } = watch.options;
+const lookOnceMore = async (watch: Watch, success: ActionEnd): Promise<ActionEnd> => {
+  const { options, signal, failuresBefore, onProgress } = watch;
+  const { clock } = options;
   const { servesSinceMs = clock.now() } = success;
+  if (failuresBefore !== undefined) {
+    // This reads the requests up to now, and waits if the first of them have just failed.
+    const sinceMs = Math.max(servesSinceMs, clock.now() - REQUESTS_WINDOW_MS);
+    await awaitAccessLogs(
+      options,
+      sinceMs,
+      signal,
+      onProgress,
+      () => relapseOf(watch, servesSinceMs) !== undefined,
+    );
+  }
   const deadlineMs = clock.activeMs() + LOOK_TIMEOUT_MS;
   return waitUntil(watch, (sinceMs) => {
     const relapse = relapseOf(watch, servesSinceMs);
     if (relapse !== undefined) return relapse;
     // A poll of the same millisecond may have come before this look.
     const status = unconfirmedStatus(watch, sinceMs + 1);
-    if (status === undefined) return success;
+    if (status === undefined) return withNotes(success, ...coverageNotes(watch));
     if (clock.activeMs() < deadlineMs) return undefined;
     return status.outcome === 'unknown'
       ? {

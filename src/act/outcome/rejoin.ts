@@ -36,11 +36,15 @@ type Member = {
 /** A node that did not answer has no entry. */
 type ConnectionsByNode = ReadonlyMap<NodeName, readonly UnitConnection[]>;
 
-/** Members that report a role or a lag show their return by that, and their connections change with their role. */
-const membersWithoutRoles = (cluster: Cluster, instances: readonly InstanceState[]): readonly Member[] =>
+/**
+ * Members that elect their leader show their return by their role, and their connections change with it. A primary
+ * without elections looks healthy although no replica can reach it.
+ */
+const connectedMembers = (cluster: Cluster, instances: readonly InstanceState[]): readonly Member[] =>
   instances.flatMap((instance) => {
     const service = serviceByName(cluster.topology, instance.service);
-    if (service === undefined || instance.memberRole !== undefined || !isUp(instance.unit)) return [];
+    const isElected = instance.memberRole !== undefined && service?.quorum !== undefined;
+    if (service === undefined || isElected || !isUp(instance.unit)) return [];
     const peers = membersOf(cluster, service.name)
       .flatMap(({ node, unit }) =>
         node !== instance.node && isUp(unit) && isSshUp(cluster, node) ? node : [],
@@ -140,7 +144,7 @@ export const beginRejoinCheck = async (
   );
   const isBalanced = instances.some((one) => poolMemberships(cluster(), one).length > 0);
   const beganMs = clock.now();
-  const candidates = membersWithoutRoles(cluster(), instances);
+  const candidates = connectedMembers(cluster(), instances);
   const firstReading = await readConnections(options, candidates, signal);
   const before = isComplete(firstReading, candidates)
     ? firstReading

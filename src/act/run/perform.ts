@@ -11,7 +11,8 @@ import type { ConfigTestResult } from '../../model/config-test.ts';
 import type { SshConnection } from '../../observe/ssh/types.ts';
 import { type ActionEnd, NOT_SENT, withNotes } from '../outcome/goal.ts';
 import { createGroupVerifier } from '../outcome/groups.ts';
-import { beginLastLook, type Canary, lostPeerText } from '../outcome/last-look.ts';
+import { beginLastLook, type Canary } from '../outcome/last-look.ts';
+import { withLostPeer } from '../outcome/lost-peers.ts';
 import type { Comparison } from '../outcome/regression.ts';
 import { requestCostText } from '../outcome/request-cost.ts';
 import { awaitAccessLogs, hasOwnFailingRequests, requestFailuresByService } from '../outcome/requests.ts';
@@ -177,9 +178,11 @@ const sendAndVerify = async (performance: Performance): Promise<ActionEnd> => {
 const withAftermath = (end: ActionEnd, before: Cluster, after: Cluster, plan: Plan): ActionEnd => {
   const isGood = isGoodOutcome(end.outcome);
   const cost = requestCostText(before, after, [plan], isGood);
-  const remark = isGood ? (lostPeerText(before, after, plan) ?? cost) : undefined;
-  const result = remark === undefined ? end : { ...end, message: `${end.message}; ${remark}` };
-  return cost === undefined || cost === remark ? result : withNotes(result, cost);
+  const lostPeerEnd = isGood ? withLostPeer(end, before, after, plan) : undefined;
+  if (cost === undefined) return lostPeerEnd ?? end;
+  return isGood && lostPeerEnd === undefined
+    ? { ...end, message: `${end.message}; ${cost}` }
+    : withNotes(lostPeerEnd ?? end, cost);
 };
 
 /** Resolves with the verified result of the action. Never rejects. */

@@ -26,7 +26,7 @@ const resultOfRestart = async (before: Faults, after: Faults) => {
 it('a restart is not healthy if a dependant fails and stays down', async () => {
   expect(await resultOfRestart({}, { 'app@node01': FAILED })).toEqual({
     outcome: 'not-healthy',
-    message: 'restarted, but app on node01, which depends on it, is now down',
+    message: 'restarted, but app on node01, which depends on it, is now down, failed, exit 1',
   });
 });
 

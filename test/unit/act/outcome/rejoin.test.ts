@@ -6,6 +6,7 @@ import { beginRejoinCheck } from '../../../../src/act/outcome/rejoin.ts';
 import type { RunnerOptions } from '../../../../src/act/run/runner-options.ts';
 import type { Cluster } from '../../../../src/model/cluster.ts';
 import { configuredServers, loggedServers, poolServer } from '../plan/balancer-facts.ts';
+import { reportingRoles, WITH_ROLES } from '../plan/situations.ts';
 import { planOn, smallCluster } from '../plan/small-cluster.ts';
 
 /** A connection between two nodes. The unit at its first end is app.service by default. */
@@ -125,4 +126,14 @@ it('waits until nginx has stopped leaving the server out, which it does not repo
   const advance = await restart({ cluster }, {});
   expect(await advance(10_500)).toContain('fail_timeout');
   expect(await advance(1000)).toBe('succeeded');
+});
+
+it.each([
+  ['a primary without elections waits for its replica', {}, '0 of its 1 peer connection'],
+  ['an elected leader does not wait for its old connections', { quorum: {} }, 'succeeded'],
+])('%s', async (_, fields, report) => {
+  const services = { app: { ...WITH_ROLES, ...fields } };
+  const cluster = smallCluster({ services, responses: reportingRoles('leader', 'follower') });
+  const advance = await restart({ cluster, links: [TO_SECOND] }, { links: [] });
+  expect(await advance(5000)).toContain(report);
 });
