@@ -109,8 +109,9 @@ const deliberateDrainEntries = ({ drains = [] }: Plan, detail: Detail): readonly
   ),
 ];
 
+/** The balancer comes first, because it decides what users will notice. */
 export const preparationEntries = (plans: readonly Plan[], detail: Detail): readonly Entry[] => [
-  ...testEntries(plans, detail),
   ...(plans[0]?.verb === 'drain' ? deliberateDrainEntries(plans[0], detail) : drainEntries(plans, detail)),
+  ...testEntries(plans, detail),
   ...daemonReloadEntries(plans),
 ];

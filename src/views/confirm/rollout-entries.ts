@@ -131,12 +131,13 @@ const batchText = (plan: RolloutPlan): string => {
   return `${batch === 1 ? 'One' : Math.min(batch, steps.length)} at a time.${duration}`;
 };
 
+/** The sentence names its key, for which the frame has no room on a narrow terminal. */
 const canaryText = ({ canaryMs, batch }: RolloutPlan): string | undefined => {
   if (canaryMs === undefined) return undefined;
   const subject = batch === 1 ? 'The first' : 'The first batch';
   return canaryMs === 0
     ? 'There is no canary, so a version that fails after a few seconds may reach all instances.'
-    : `${subject} is a canary: it must work for ${spanText(canaryMs)} before the rest follow.`;
+    : `${subject} is a canary: it must work for ${spanText(canaryMs)}. Ctrl-T shortens that.`;
 };
 
 /** Says how many steps run at a time, and what the rollout waits for between them. */
