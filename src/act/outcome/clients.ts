@@ -20,7 +20,7 @@ import { instanceSubject } from '../../model/finding.ts';
 import { maintenanceFor } from '../../model/maintenance-windows.ts';
 import type { LogLine } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
-import { allDependencies, isSystemOrJob, serviceByName } from '../../model/topology/graph.ts';
+import { allDependencies, isPortOnly, isSystemOrJob, serviceByName } from '../../model/topology/graph.ts';
 import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
 import { isIdle } from '../../model/unit-state.ts';
 import type { RunnerOptions } from '../run/runner-options.ts';
@@ -31,6 +31,8 @@ import { healthStatus } from './unit-status.ts';
 const RECONNECT_MS = 60_000;
 /** A failure that continues becomes a verdict or a repeating error within this time, ms. */
 const DETECT_MS = 25_000;
+/** The clients of a server whose checks show only an open port must work for this long after it is back, ms. */
+const PORT_ONLY_WATCH_MS = 10_000;
 /** The error that is allowed for when a node's time is converted to our clock, ms. */
 const CLOCK_ERROR_MS = 2000;
 /** How often the clients are polled, and how often the results are looked at, ms. */
@@ -95,6 +97,17 @@ const hasRecentError = (before: Cluster, cluster: Cluster, client: Client): bool
   return errors.some(({ text }) => !knownTemplates.has(templateOf(text)));
 };
 
+/** Whether only its dependants can show that the action's service does more than accept connections. */
+const needsClientsAsProof = (
+  cluster: Cluster,
+  { target, units }: Plan,
+  clients: readonly Client[],
+): boolean =>
+  clients.some(({ isKnownDependant }) => isKnownDependant) &&
+  instancesWithUnits(cluster, target.node, units).some(({ service }) =>
+    isPortOnly(serviceByName(cluster.topology, service)),
+  );
+
 const progressText = (failure: string | undefined): string =>
   failure === undefined ? 'healthy, checking the other services' : `running, but ${failure}`;
 
@@ -109,22 +122,25 @@ export const createClientVerifier = (
 ) => {
   const before = cluster();
   const clients = possibleClients(before, plan);
+  const watchMs = needsClientsAsProof(before, plan, clients) ? PORT_ONLY_WATCH_MS : 0;
   return async (end: ActionEnd, onProgress: (message: string) => void): Promise<ActionEnd> => {
     if (!isGoodOutcome(end.outcome)) return end;
     const endedMs = clock.now();
     const awaitsHealthCheck = ({ isKnownDependant, service, node }: Client): boolean =>
       isKnownDependant && healthStatus(cluster(), service, node, endedMs).outcome !== 'succeeded';
     const startedAtMs = clock.activeMs();
+    const minWaitMs = watchMs - Math.max(0, endedMs - (end.servesSinceMs ?? endedMs));
+    const isUndecided = (waitedMs: number): boolean =>
+      waitedMs < minWaitMs ||
+      (waitedMs < DETECT_MS &&
+        clients.some((client) => awaitsHealthCheck(client) || hasRecentError(before, cluster(), client)));
     let nextPollMs = 0;
     while (!signal.aborted) {
       const waitedMs = clock.activeMs() - startedAtMs;
       const [failure] = clients.flatMap((client) => failureOf(before, cluster(), client) ?? []);
       if (failure !== undefined && waitedMs >= RECONNECT_MS)
         return { outcome: 'not-healthy', message: `${verbs[plan.verb].pastTense}, but ${failure}` };
-      const isUndecided =
-        waitedMs < DETECT_MS &&
-        clients.some((client) => awaitsHealthCheck(client) || hasRecentError(before, cluster(), client));
-      if (failure === undefined && !isUndecided) return end;
+      if (failure === undefined && !isUndecided(waitedMs)) return end;
       if (waitedMs >= nextPollMs) {
         nextPollMs = waitedMs + POLL_EVERY_MS;
         for (const node of new Set(clients.filter(awaitsHealthCheck).map((client) => client.node)))

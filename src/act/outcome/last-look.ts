@@ -14,6 +14,7 @@ import { isCheckedByDocker } from '../../model/containers.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { isSshUp, passesChecks } from '../../model/lookup.ts';
 import { formatAge } from '../../model/text/durations.ts';
+import { isPortOnly, serviceByName } from '../../model/topology/graph.ts';
 import { instancesWithUnits, serviceAt } from '../../model/topology/shared-unit-names.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { awaitsActivation, isFailing, isRunning, isTriggeredOneshot, isUp } from '../../model/unit-state.ts';
@@ -170,9 +171,8 @@ const coverageNotes = ({ options, instances }: Watch): readonly string[] =>
     const { service, checks } = instance;
     if (isCheckedByDocker([instance])) return [];
     if (checks.length === 0) return `${service} has no health check, so it is only known to run`;
-    const { facts } = options.cluster();
-    const isPortOnly = checks.every(({ id }) => facts.checks.get(id)?.target.spec.kind === 'tcp');
-    return isPortOnly ? `only the port of ${service} was checked` : [];
+    const { topology } = options.cluster();
+    return isPortOnly(serviceByName(topology, service)) ? `only the port of ${service} was checked` : [];
   });
 
 /** Resolves with `success` if new polls confirm it. */

@@ -4,21 +4,46 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { createClientVerifier } from '../../../../src/act/outcome/clients.ts';
 import { succeeded } from '../../../../src/act/outcome/goal.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
+import type { Cluster } from '../../../../src/model/cluster.ts';
+import { serviceByName } from '../../../../src/model/topology/graph.ts';
 import { planRestart } from '../../../helpers/plan-restart.ts';
 import { FAILED, type Faults, STOPPED, threeServices } from '../rollout/three-services.ts';
 
-const resultOfRestart = async (before: Faults, after: Faults) => {
+type Scenario = {
+  /** The time after which the faults `after` begin, ms. */
+  readonly delayMs?: number;
+  /** Whether db has only a check of its port. */
+  readonly isPortOnly?: boolean;
+};
+
+const withPortCheckOfApp = (cluster: Cluster): Cluster => {
+  const { topology } = cluster;
+  const checks = serviceByName(topology, 'app')?.checks ?? [];
+  const services = topology.services.map((one) => (one.name === 'db' ? { ...one, checks } : one));
+  return { ...cluster, topology: { ...topology, services } };
+};
+
+const resultOfRestart = async (before: Faults, after: Faults, { delayMs, isPortOnly }: Scenario = {}) => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   const { cluster, poll, now } = threeServices(before, 1);
   const verify = createClientVerifier(
-    { cluster, clock: { ...systemClock, now, activeMs: () => Date.now() }, pollNow: () => {} },
+    {
+      cluster: () => (isPortOnly ? withPortCheckOfApp(cluster()) : cluster()),
+      clock: { ...systemClock, now, activeMs: () => Date.now() },
+      pollNow: () => {},
+    },
     // A dependant that restarts with db would not count as a client.
     { ...planRestart({ cluster: cluster(), instance: 'db@node01', sudo: false }), propagatesTo: [] },
     new AbortController().signal,
   );
-  poll(after);
+  poll(delayMs === undefined ? after : before);
   const result = verify(succeeded('recovered'), () => {});
+  if (delayMs !== undefined) {
+    poll(before);
+    await vi.advanceTimersByTimeAsync(delayMs);
+    poll(after);
+  }
   vi.advanceTimersByTime(60_000);
   return result;
 };
@@ -28,6 +53,14 @@ it('a restart is not healthy if a dependant fails and stays down', async () => {
     outcome: 'not-healthy',
     message: 'restarted, but app on node01, which depends on it, is now down, failed, exit 1',
   });
+});
+
+it.each([
+  ['only its port', true, 'not-healthy'],
+  ['a health check', false, 'succeeded'],
+])('a dependant fails 8 s after the restart of a server with %s', async (_, isPortOnly, outcome) => {
+  const result = await resultOfRestart({}, { 'app@node01': FAILED }, { delayMs: 8000, isPortOnly });
+  expect(result).toMatchObject({ outcome });
 });
 
 it.each<[string, Faults, Faults]>([
