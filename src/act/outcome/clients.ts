@@ -134,6 +134,12 @@ export const createClientVerifier = (
       waitedMs < minWaitMs ||
       (waitedMs < DETECT_MS &&
         clients.some((client) => awaitsHealthCheck(client) || hasRecentError(before, cluster(), client)));
+    const nodesToPoll = (waitedMs: number): ReadonlySet<string> =>
+      new Set(
+        clients
+          .filter((client) => (waitedMs < minWaitMs ? client.isKnownDependant : awaitsHealthCheck(client)))
+          .map(({ node }) => node),
+      );
     let nextPollMs = 0;
     while (!signal.aborted) {
       const waitedMs = clock.activeMs() - startedAtMs;
@@ -143,8 +149,7 @@ export const createClientVerifier = (
       if (failure === undefined && !isUndecided(waitedMs)) return end;
       if (waitedMs >= nextPollMs) {
         nextPollMs = waitedMs + POLL_EVERY_MS;
-        for (const node of new Set(clients.filter(awaitsHealthCheck).map((client) => client.node)))
-          pollNow(node);
+        for (const node of nodesToPoll(waitedMs)) pollNow(node);
         onProgress(progressText(failure));
       }
       await pause(CHECK_EVERY_MS, signal);

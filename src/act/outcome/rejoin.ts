@@ -98,13 +98,20 @@ const requiredPeerCount = (before: ConnectionsByNode, { instance, service, peers
     ...peers.map((peer) => countPeers(before, service, peer)).filter((count) => count > 0),
   );
 
+/** A primary that has kept its role needs all its replicas again. */
+const isStillLeader = (cluster: Cluster, { instance }: Member): boolean =>
+  instance.memberRole === 'leader' && cluster.instances.get(instance.id)?.memberRole === 'leader';
+
 const missingPeersText = (
+  cluster: Cluster,
   before: ConnectionsByNode,
   current: ConnectionsByNode,
   member: Member,
 ): string | [] => {
   const { instance, service } = member;
-  const required = requiredPeerCount(before, member);
+  const required = isStillLeader(cluster, member)
+    ? countPeers(before, service, instance.node)
+    : requiredPeerCount(before, member);
   const count = countPeers(current, service, instance.node);
   return count < required
     ? `${service.name} has ${count} of its ${plural(required, 'peer connection')} back`
@@ -166,7 +173,7 @@ export const beginRejoinCheck = async (
       const current = await readConnections(options, members, signal);
       const waitedMs = clock.activeMs() - startedAtMs;
       const [missing] = [
-        ...members.flatMap((member) => missingPeersText(before, current, member)),
+        ...members.flatMap((member) => missingPeersText(cluster(), before, current, member)),
         ...acceptedInstances.flatMap((instance) => rejectionText(cluster(), instance)),
         exclusionText(waitedMs),
       ].flat();

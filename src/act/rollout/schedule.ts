@@ -321,7 +321,9 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
 
   const earlyEnding = (): Ending => {
     // The server of an abandoned step may be left drained, which only that step's result says.
-    const hasAbandonedStep = !isFix && rollout.steps.some(({ action }) => action?.outcome === 'cancelled');
+    const hasAbandonedStep = rollout.steps.some(
+      ({ action }) => action?.outcome === 'cancelled' && (!isFix || action.plan.drains !== undefined),
+    );
     if (hasFatalFailure || hasAbandonedStep) return failedEnding();
     if (operatorAbort.signal.aborted) return stoppedEnding('aborted');
     return isFix || rollout.steps.some(isWaiting) ? stoppedEnding('interrupted') : endingAfterLastStep();

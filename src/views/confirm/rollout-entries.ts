@@ -131,13 +131,14 @@ const batchText = (plan: RolloutPlan): string => {
   return `${batch === 1 ? 'One' : Math.min(batch, steps.length)} at a time.${duration}`;
 };
 
-/** The sentence names its key, for which the frame has no room on a narrow terminal. */
-const canaryText = ({ canaryMs, batch }: RolloutPlan): string | undefined => {
+/** The brief text names the key, for which a narrow frame has no room. The command line prints the full text. */
+const canaryText = ({ canaryMs, batch }: RolloutPlan, detail: Detail): string | undefined => {
   if (canaryMs === undefined) return undefined;
   const subject = batch === 1 ? 'The first' : 'The first batch';
+  const ending = detail === 'brief' ? '. Ctrl-T shortens that.' : ' before the rest follow.';
   return canaryMs === 0
     ? 'There is no canary, so a version that fails after a few seconds may reach all instances.'
-    : `${subject} is a canary: it must work for ${spanText(canaryMs)}. Ctrl-T shortens that.`;
+    : `${subject} is a canary: it must work for ${spanText(canaryMs)}${ending}`;
 };
 
 /** Says how many steps run at a time, and what the rollout waits for between them. */
@@ -145,6 +146,6 @@ export const paceEntries = (plan: RolloutPlan, detail: Detail): readonly Entry[]
   const waitSentence = plan.gated && plan.steps.length > 1 && waitText(plan, detail);
   return [
     ...optionalEntry('timing', [batchText(plan), waitSentence].filter(Boolean).join(' ') || undefined),
-    ...optionalEntry('canary', canaryText(plan), plan.canaryMs === 0 ? 'flag' : undefined),
+    ...optionalEntry('canary', canaryText(plan, detail), plan.canaryMs === 0 ? 'flag' : undefined),
   ];
 };

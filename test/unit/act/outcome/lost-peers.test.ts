@@ -4,6 +4,7 @@ import { expect, it } from 'vitest';
 import { succeeded } from '../../../../src/act/outcome/goal.ts';
 import { withLostPeer } from '../../../../src/act/outcome/lost-peers.ts';
 import type { Plan } from '../../../../src/model/action.ts';
+import type { Cluster, InstanceState } from '../../../../src/model/cluster.ts';
 import { planOn, smallCluster } from '../plan/small-cluster.ts';
 import { FAILED } from '../rollout/three-services.ts';
 
@@ -36,4 +37,38 @@ it('neither an outage that was accepted nor a peer that was down before fails a 
   const plan: Plan = { ...planOn(site(2), 'stop', 'php-fpm@node01'), risk: { kind: 'quorum' } };
   expect(withLostPeer(succeeded('done'), site(2), after, plan)?.outcome).toBe('succeeded');
   expect(withLostPeer(succeeded('done'), after, after, plan)).toBeUndefined();
+});
+
+const stopOfPhp = (before: Cluster): Plan => ({
+  ...planOn(before, 'stop', 'php-fpm@node01'),
+  risk: { kind: 'stays-down' },
+});
+
+const withInstance = (cluster: Cluster, id: string, change: Partial<InstanceState>): Cluster => ({
+  ...cluster,
+  instances: new Map(
+    [...cluster.instances].map(([key, one]) => [key, key === id ? { ...one, ...change } : one]),
+  ),
+});
+
+it("the result of a stop is unknown if the last peer's node has become unreachable", () => {
+  const change = { verdict: 'unknown', reason: { kind: 'node-unreachable' } } as const;
+  const after = withInstance(site(2), 'php-fpm@node02', change);
+  expect(withLostPeer(succeeded('done'), site(2), after, stopOfPhp(site(2)))).toEqual({
+    outcome: 'unknown',
+    message: 'done, but node02 has become unreachable meanwhile, so no php-fpm is known to serve',
+  });
+});
+
+it('a degraded peer that is left still counts as serving', () => {
+  const before = withInstance(site(3), 'php-fpm@node03', { verdict: 'degraded' });
+  const after = withInstance(site(3, 'php-fpm@node02'), 'php-fpm@node03', { verdict: 'degraded' });
+  expect(withLostPeer(succeeded('done'), before, after, stopOfPhp(before))?.outcome).toBe('succeeded');
+});
+
+it('the stop of a system service does not depend on its other instances', () => {
+  const services = { 'php-fpm': { system: true } };
+  const before = smallCluster({ services });
+  const after = smallCluster({ services, units: { 'php-fpm@node02': FAILED } });
+  expect(withLostPeer(succeeded('done'), before, after, stopOfPhp(before))).toBeUndefined();
 });

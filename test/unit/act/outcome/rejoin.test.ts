@@ -137,3 +137,10 @@ it.each([
   const advance = await restart({ cluster, links: [TO_SECOND] }, { links: [] });
   expect(await advance(5000)).toContain(report);
 });
+
+it('a primary that keeps its role needs all its replicas back', async () => {
+  const responses = reportingRoles('leader', 'follower', 'follower');
+  const cluster = smallCluster({ nodes: 3, services: { app: WITH_ROLES }, responses });
+  const advance = await restart({ cluster, links: [TO_SECOND, TO_THIRD] }, { links: [TO_SECOND] });
+  expect(await advance(5000)).toContain('1 of its 2 peer connections');
+});
