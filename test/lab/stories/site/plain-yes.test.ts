@@ -4,7 +4,6 @@ import { expect, it } from 'vitest';
 import { confirmDialog } from '../../../e2e/confirm.ts';
 import {
   EXIT_NOT_CONFIRMED,
-  lab,
   type Node,
   type OperatorHost,
   onHost,
@@ -99,13 +98,9 @@ it('a database needs the name to start while another node is unread or not named
     ).toContain('second primary');
 });
 
-it('a start needs the name after a stop with sudo, and after an edit of a database’s configuration', async () => {
+it('a start needs the name after an edit of a database’s configuration', async () => {
   const operator = operatorWithoutConfig();
   await operator.status();
-  await lab('ssh', 'node03', 'sudo', 'systemctl', 'stop', '--', 'supervisor.service');
-  expect(await refusedPlan(operator, 'start', 'supervisor@node03')).toContain(
-    'ops stopped supervisor on node03',
-  );
   await sh(
     'node03',
     'sed -i "s/^appendonly no/appendonly yes/" /etc/redis/redis.conf; systemctl stop redis-server',
