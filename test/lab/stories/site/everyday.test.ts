@@ -50,7 +50,7 @@ it('shows versions, and finds what needs a restart, a reload or a reboot after a
   await session.until(/Type "php8\.2-fpm" to continue.*after the name/su);
   // Each new warning clears the typed name, so the files of both nodes and the load balancer must have been read.
   await session.until(
-    /test passes on node01, node02.*cannot drain.*newer than the running process on node01, node02/su,
+    /cannot drain.*After the confirmation, \S+ -t .*newer than the running process on node01, node02/su,
   );
   await pressAndConfirm(session, 'php8.2-fpm', 'php8.2-fpm on 2 nodes');
   await session.until(/No row matches.*2 of 2 done/su);
