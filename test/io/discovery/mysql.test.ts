@@ -53,9 +53,12 @@ it('checks the wsrep status of a Galera member, even an unhealthy one', async ()
     });
 });
 
-it('checks the replication role of a server without Galera', async () => {
+it('checks the role of a server without Galera, and whether its writes wait for a replica', async () => {
   for (const name of ['mariadb-replica', 'mariadb-no-galera'])
-    expect(await chooseCheckFor(name)).toMatchObject({ kind: 'mariadb', fields: ['role'] });
+    expect(await chooseCheckFor(name)).toMatchObject({
+      kind: 'mariadb',
+      fields: ['role', 'rpl_semi_sync_master_enabled'],
+    });
 });
 
 it('chooses a login-only check for a server that was at its connection limit during discovery', async () => {
