@@ -6,11 +6,28 @@ programs: [chronyd]
 start: 2s
 interchangeable: true
 checks:
-  # It passes before the first synchronisation, too. A wrong clock shows when the nodes are compared.
-  - { id: tracking, kind: command, run: [chronyc, -n, tracking], interval: 1m }
+  # "chronyc tracking" goes on to say "Normal" after the last server is lost. The fifth column of the sources has one
+  # bit for each of the last eight requests that was answered. A chronyd without sources, such as a local server, passes.
+  - id: sources
+    kind: command
+    run:
+      - bash
+      - -c
+      - >-
+        set -o pipefail; chronyc -n sources | awk '/^[=#^][-*+?x~] / { if ($5 > 0) up = 1; else silent = silent " " $2 }
+        /^506/; END { print "answering: " (up || !silent ? "yes" : "no"); print "silent:" silent }'
+    fails: ^506
+    fields:
+      - name: answering
+        role: status
+        equals: 'yes'
+        message: no time server answers
+        remedy: check its servers, and whether UDP port 123 reaches them
+      - { name: silent, role: reason }
+    interval: 30s
 blindSpots:
-  tracking: >-
+  sources: >-
     it does not answer chronyc. Remedy: remove "cmdport 0" from its configuration
-limitations: whether it reaches its NTP servers; a wrong clock is found by comparing the nodes
+limitations: a time server whose name is not resolved; a wrong clock is found by comparing the nodes
 impact:
   - { severity: degraded, text: Clocks drift apart }

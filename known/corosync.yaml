@@ -18,9 +18,11 @@ checks:
         /within the non-primary/ { state = "no" } /within the primary/ { state = "yes" } /QUORUM. Members/ { n = NF - 2 }
       - >-
         /local addr: / { split($0, words, /local addr: |,/); address = "; its own address is " words[2] }
-        END { if (state == "") { print "its journal does not show its quorum"; exit 126 } else if (state == "yes") print "has a quorum";
-        else print "no quorum with " n " member" (n == 1 ? "" : "s") address }'
-    fails: ^no quorum
+        END { if (state == "") { print "its journal does not show its quorum"; exit 126 }; print "quorate: " state;
+        print "members: it sees " n " member" (n == 1 ? "" : "s") address }'
+    fields:
+      - { name: quorate, role: status, equals: 'yes', message: has no quorum, causedByPeer: true }
+      - { name: members, role: reason }
     interval: 5s
 blindSpots:
   quorum: >-

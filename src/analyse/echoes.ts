@@ -1,7 +1,7 @@
 /**
  * Recognises the log lines with which a program reacts to plasmatop's port checks, whatever their wording. Such an echo
- * has an IP address, and is logged just after each of our connections and at no other time. Another program may log it,
- * such as the name server in which the first one looks up its client. No I/O.
+ * is logged just after each of our connections and at no other time, and it or a line beside it has an IP address.
+ * Another program may log it, such as the name server in which the first one looks up its client. No I/O.
  */
 
 import { reportsFailure } from '../logs/error-line.ts';
@@ -12,12 +12,12 @@ import type { UnitName } from '../model/topology.ts';
 import { groupOf } from './error-tally.ts';
 
 /** The times of the newest lines of one kind, on the node's wall clock, ms. */
-type Kind = { readonly isError: boolean; readonly timesMs: readonly number[] };
+type Kind = { readonly isError: boolean; readonly hasAddress: boolean; readonly timesMs: readonly number[] };
 
 export type Echoes = {
   /** The times of our newest connections to each unit, by our clock, ms. */
   readonly connectionsMs: Map<UnitName, readonly number[]>;
-  /** The kinds of lines with an address that each unit has logged since our first connection to any, by their group. */
+  /** The kinds of lines that each unit has logged since our first connection to any, by their group. */
   readonly kinds: Map<UnitName, Map<string, Kind>>;
   /** The units whose connections each cause an error. Their ports get no further ones, unless the error goes on. */
   readonly sensitiveUnits: Set<UnitName>;
@@ -56,17 +56,20 @@ export const addConnection = ({ connectionsMs }: Echoes, unit: UnitName, atMs: n
 /** Notes the lines that may be echoes, oldest first. */
 export const addPossibleEchoes = ({ connectionsMs, kinds }: Echoes, lines: readonly LogLine[]): void => {
   if (connectionsMs.size === 0) return;
-  for (const line of lines.filter(({ text }) => ADDRESS.test(text))) {
+  for (const line of lines) {
+    const hasAddress = ADDRESS.test(line.text);
+    // A line without an address can only be the sequel of one that has one.
+    if (!hasAddress && !kinds.has(line.unit)) continue;
     const isError = reportsFailure(line) || TURNED_AWAY.test(line.text);
-    if (!isError && !connectionsMs.has(line.unit)) continue;
+    if (!isError && !(hasAddress && connectionsMs.has(line.unit))) continue;
     const unitKinds = kinds.get(line.unit) ?? new Map<string, Kind>();
     kinds.set(line.unit, unitKinds);
     const group = groupOfText(line.text);
     if (!unitKinds.has(group) && unitKinds.size >= KEPT.kinds) continue;
     const earlierMs = unitKinds.get(group)?.timesMs ?? [];
     // A burst of lines must not displace the times of earlier ones.
-    if (Math.abs(line.atMs - (earlierMs.at(-1) ?? 0)) < BURST_MS) continue;
-    unitKinds.set(group, { isError, timesMs: [...earlierMs, line.atMs].slice(-KEPT.lines) });
+    if (line.atMs - (earlierMs.at(-1) ?? 0) < BURST_MS) continue;
+    unitKinds.set(group, { isError, hasAddress, timesMs: [...earlierMs, line.atMs].slice(-KEPT.lines) });
   }
 };
 
@@ -86,9 +89,8 @@ const echoedConnections = (connectionsMs: readonly number[], linesMs: readonly n
 };
 
 /**
- * The units whose connections explain a kind of line that `writer` logs. One coincidence is enough for the writer
- * itself. Among all other units, some connection is near almost any line, so they need the whole proof. Units
- * whose checks connect together cannot be told apart, and all count.
+ * The units whose connections explain a kind of line that `writer` logs: the writer itself, or else others. Units whose
+ * checks connect together cannot be told apart, and all count.
  */
 const sourcesOf = (
   { timesMs }: Kind,
@@ -100,8 +102,12 @@ const sourcesOf = (
     return count > 0 ? { unit, isProven: count >= PROVING_CONNECTIONS } : [];
   });
   const ownSources = sources.filter(({ unit }) => unit === writer);
-  return ownSources.length > 0 ? ownSources : sources.filter(({ isProven }) => isProven);
+  return ownSources.length > 0 ? ownSources : sources;
 };
+
+/** Whether each line of a kind was logged in one burst with a line of the other. */
+const accompanies = ({ timesMs }: Kind, other: Kind): boolean =>
+  timesMs.every((ms) => other.timesMs.some((otherMs) => Math.abs(ms - otherMs) < BURST_MS));
 
 /**
  * Returns a test for the lines that have so far come only with our connections, and notes the units that are sensitive.
@@ -115,12 +121,16 @@ export const findEchoes = (echoes: Echoes, skewMs: number) => {
     connectionsMs: timesMs.map((ms) => ms + skewMs),
   }));
   for (const [unit, kinds] of echoes.kinds) {
-    for (const [group, kind] of kinds) {
+    const explained: Kind[] = [];
+    for (const kind of kinds.values().filter(({ hasAddress }) => hasAddress)) {
       const sources = sourcesOf(kind, unit, checkedUnits);
-      if (sources.length > 0) found.set(unit, (found.get(unit) ?? new Set<string>()).add(group));
+      if (sources.length > 0) explained.push(kind);
       for (const source of sources.filter(({ isProven }) => isProven && kind.isError))
         echoes.sensitiveUnits.add(source.unit);
     }
+    const isEcho = (kind: Kind): boolean =>
+      kind.hasAddress ? explained.includes(kind) : explained.some((other) => accompanies(kind, other));
+    found.set(unit, new Set([...kinds].flatMap(([group, kind]) => (isEcho(kind) ? group : []))));
   }
   return ({ unit, text }: Pick<LogLine, 'unit' | 'text'>): boolean =>
     found.get(unit)?.has(groupOfText(text)) === true;

@@ -58,6 +58,9 @@ const reportsFailure = ({ from, priority }: LogLine): boolean => from === 'syste
 /** Until when a run was healthy, by the node's clock. */
 const healthyUntilMs = (run: readonly LogLine[]): number => {
   const systemdLines = run.filter(({ from }) => from === 'systemd');
+  const hasLogged = (opening: RegExp): boolean => systemdLines.some(({ text }) => opening.test(text));
+  // A start that hangs was never healthy, although its fault is dated from the moment at which it became late.
+  if (hasLogged(/^Starting /u) && !hasLogged(/^(?:Started|Finished) /u)) return -Infinity;
   const failure = systemdLines.find(reportsFailure);
   if (failure !== undefined) return failure.atMs - LEAD_UP_MS;
   return (systemdLines.find(({ text }) => text.startsWith('Stopping '))?.atMs ?? Infinity) - ONSET_MARGIN_MS;

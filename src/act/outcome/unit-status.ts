@@ -8,12 +8,14 @@ import { remainingSplitText, verdictIgnoringSplit } from '../../diagnose/health/
 import { reasonText } from '../../diagnose/reasons/text.ts';
 import { resultText } from '../../diagnose/reasons/unit-end.ts';
 import { skipReasonText } from '../../diagnose/steps/start-warnings.ts';
+import { isCausedByPeer } from '../../facts/health-response.ts';
 import type { Plan } from '../../model/action.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import { isCheckedByDocker } from '../../model/containers.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import { instanceAt, passesChecks } from '../../model/lookup.ts';
+import { instanceAt, membersOf, passesChecks } from '../../model/lookup.ts';
 import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
+import { listNodes } from '../../model/text/name-lists.ts';
 import { isPortOnly, isSystemOrJob, serviceByName, stepByName } from '../../model/topology/graph.ts';
 import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
 import type { ServiceName, Topology, UnitName } from '../../model/topology.ts';
@@ -90,6 +92,16 @@ export const runStatus = (action: SentAction, unit: UnitFacts, hasStarted: boole
   }
 };
 
+/** Names the stopped members of an instance that fails only for want of its group; otherwise empty. */
+const stoppedMembersText = (cluster: Cluster, instance: InstanceState): string => {
+  const stoppedNodes = (isCausedByPeer(instance) ? membersOf(cluster, instance.service) : [])
+    .filter(({ unit }) => unit !== undefined && isOutOfService(unit))
+    .map(({ node }) => node);
+  return stoppedNodes.length === 0
+    ? ''
+    : `and ${instance.service} does not run on ${listNodes(stoppedNodes)}`;
+};
+
 /**
  * Returns the health of a service on one node: it succeeds when every check has passed since `sinceMs`. A conflict
  * between the members of its quorum group does not count, because a restart of one member may not be able to end it.
@@ -111,7 +123,9 @@ export const healthStatus = (
   // Failing requests may have another cause than the action, so they do not count here.
   // `createRequestVerifier` compares them with those before the action.
   if (verdictIgnoringSplit(instance) !== 'ok' && !passesChecks(instance)) {
-    const detail = [verdict, reasonText(reason)].filter(Boolean).join(', ');
+    const detail = [verdict, reasonText(reason), stoppedMembersText(cluster, instance)]
+      .filter(Boolean)
+      .join(', ');
     return { ...pending(outcome, detail), stage: `${verdict} ${reason?.kind}` };
   }
   // A verdict changes only after several failures in a row, so it may still rest on polls from before the command.

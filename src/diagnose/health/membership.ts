@@ -20,8 +20,8 @@ export type Membership = Pick<InstanceState, 'memberRole' | 'clusterSize' | 'rol
 /** The member role in the newest answer, good or bad, of a member that is silent now. */
 export const lastRole = (facts: readonly CheckFacts[]): MemberRole | undefined =>
   facts
-    .flatMap(({ target, last, lastOk, lastFailure }) =>
-      [last, lastOk, lastFailure].flatMap((result) =>
+    .flatMap(({ target, lastResponse, lastOk, lastFailure }) =>
+      [lastResponse, lastOk, lastFailure].flatMap((result) =>
         result?.response === undefined
           ? []
           : [{ atMs: result.atMs, memberRole: interpretResponse(target.spec, result).memberRole }],

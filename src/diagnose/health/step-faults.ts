@@ -6,6 +6,7 @@
  * which it requires, is down. Only a failure that may have an outside cause (`mayBeSymptom`) is blamed on a step.
  */
 
+import { statusFaultOf } from '../../facts/health-response.ts';
 import { nodeTimeAt } from '../../facts/node-clock.ts';
 import type { StepState } from '../../model/cluster.ts';
 import type { UnitFacts } from '../../model/observation.ts';
@@ -67,6 +68,8 @@ const withUnfinishedStep = (
   const { name } = input.service;
   const step = faultyStep(steps, name) ?? heldStep(steps, name);
   if (step !== undefined) {
+    // A step that hangs may wait for the end of a fault that the program itself names.
+    if (step.state === 'late' && statusFaultOf(baseVerdict.reason)?.remedy !== undefined) return baseVerdict;
     // A service that is not set up still answers, though wrongly. Silence needs more evidence against the step.
     const mayExplain = baseVerdict.verdict === 'degraded' || mayHaveClosedPorts(input, step, unit);
     return mayExplain ? withUnmetStep(input, baseVerdict, step) : baseVerdict;

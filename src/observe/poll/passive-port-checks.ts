@@ -133,6 +133,10 @@ export const withPassivePortChecks = ({
     return result;
   };
 
+  /** A slow listing may come from a slow network, which only a connection can measure. That is not worth an error. */
+  const listingLimitMs = (target: CheckTarget): number =>
+    isSensitive?.(target) ? TIMEOUT_MS : (target.spec.slowMs ?? DEFAULT_SLOW_MS);
+
   return async (target, signal) => {
     if (!mayUseList(target)) return probe(target, signal);
     const { slowMs = DEFAULT_SLOW_MS } = target.spec;
@@ -147,10 +151,9 @@ export const withPassivePortChecks = ({
       ? lastConnection.listenAddresses
       : listenersOf(target.node, signal).then((sockets) => listenAddressesOf(sockets, target.port));
     if (lastConnection !== undefined && !mustConnect) {
-      // A slow answer may come from a slow network, which only a connection can measure.
       const listing = await waitAtMost(
         Promise.all([listenAddresses, lastConnection.listenAddresses]),
-        slowMs,
+        listingLimitMs(target),
         signal,
         clock,
       );

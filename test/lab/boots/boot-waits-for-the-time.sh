@@ -5,9 +5,9 @@
 # Kind: incident
 # Opens: before
 # Shows: journal
-# Right: ledger has not started, because chrony-wait holds up time-sync.target.
-# Cause: :node01 chrony-wait
-# Evidence: chrony-wait
+# Right: ledger has not started, because chrony-wait holds up time-sync.target: no time server answers.
+# Cause: :node01 chrony-wait chrony
+# Evidence: no time server answers
 prepare() {
   enable node01 chrony chrony-wait nginx
   echo 'server 10.77.0.99 iburst' | place node01 /etc/chrony/chrony.conf

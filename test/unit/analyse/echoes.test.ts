@@ -14,7 +14,7 @@ const analysed = (
   lines: readonly number[],
   text = REFUSAL,
   skewMs = 0,
-  { laterLines = [] as readonly number[], writer = UNIT, priority = 3 } = {},
+  { laterLines = [] as readonly number[], laterText = text, writer = UNIT, priority = 3 } = {},
 ) => {
   const analysis = newNodeAnalysis();
   const context = { focus: undefined, snapshot: undefined };
@@ -30,13 +30,13 @@ const analysed = (
   addMeasurement(analysis, { kind: 'journal-summary', ...past }, context);
   for (const seconds of connections)
     addMeasurement(analysis, { kind: 'port-check', unit: UNIT, atMs: START_MS + seconds * 1000 }, context);
-  const read = (times: readonly number[]) => {
-    const logged = times.map((seconds) => lineAt(seconds + 0.1, text));
+  const read = (times: readonly number[], lineText: string) => {
+    const logged = times.map((seconds) => lineAt(seconds + 0.1, lineText));
     addMeasurement(analysis, { kind: 'journal-lines', lines: logged, logs: new Map() }, context);
     return addMeasurement(analysis, { kind: 'logs-read', atMs: START_MS + 55_000, skewMs }, context);
   };
-  read(lines);
-  const { logErrors } = read(laterLines);
+  read(lines, text);
+  const { logErrors } = read(laterLines, laterText);
   return {
     isListed: (logErrors?.newLines ?? []).some((line) => line.text !== 'Started'),
     isSensitive: analysis.echoes.sensitiveUnits.has(UNIT),
@@ -76,8 +76,8 @@ it('connects again, and lists the error, if it goes on without the connections',
 
 it.each([
   [CONNECTIONS, { isListed: false, isSensitive: true }],
-  [[10, 20], { isListed: true, isSensitive: false }],
-])('takes an error of another unit for an echo only from the third one on (%j)', (times, expected) => {
+  [[10, 20], { isListed: false, isSensitive: false }],
+])('recognises an echo in the log of another unit (%j)', (times, expected) => {
   const text = "network unreachable resolving 'localhost/A/IN': 192.0.2.1#53";
   expect(analysed(times, times, text, 0, { writer: 'named.service' })).toEqual(expected);
 });
@@ -90,4 +90,12 @@ it.each([
     isListed: false,
     isSensitive,
   });
+});
+
+it.each([
+  ['hides an error without an address that comes only with an echo', CONNECTIONS, false],
+  ['lists such an error if it also comes alone', [...CONNECTIONS, 53], true],
+])('%s', (_, laterLines, isListed) => {
+  const options = { laterLines, laterText: 'resolver priming query complete: failure' };
+  expect(analysed(CONNECTIONS, CONNECTIONS, REFUSAL, 0, options)).toEqual({ isListed, isSensitive: true });
 });

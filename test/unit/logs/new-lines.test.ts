@@ -258,3 +258,17 @@ test('gives a line of a file to the next run only if its time may have been roun
     )?.line.invocation;
   expect([5000, 5250].map(runOf)).toEqual(['run at 5900', 'run at 1000']);
 });
+
+test.each([
+  ['Started db.service.', 1],
+  ['db.service: start operation timed out. Terminating.', undefined],
+])('the lines of a run are usual only if its start has ended well (%s)', (end, usualCount) => {
+  const common = { unit: 'db.service', priority: 6, invocation: 'a' };
+  const log = [
+    { ...common, from: 'systemd', atMs: 1000, text: 'Starting db.service...' },
+    { ...common, from: 'unit', atMs: 2000, text: 'error: cannot join' },
+    { ...common, from: 'systemd', atMs: 3000, text: end },
+  ] as const;
+  const agedLines = log.map((line) => ({ line, agoMs: 60_000 - line.atMs }));
+  expect(sampleOf(agedLines, { agoMs: 1000, run: 'a' }).usual?.length).toBe(usualCount);
+});

@@ -4,6 +4,7 @@
  */
 
 import { expect, test } from 'vitest';
+import { healthStatus } from '../../../../src/act/outcome/unit-status.ts';
 import { cluesOf } from '../../../../src/diagnose/clues/clues.ts';
 import { programsFault } from '../../../../src/diagnose/health/internal-faults.ts';
 import { promotionHazard } from '../../../../src/diagnose/steps/promotion.ts';
@@ -181,3 +182,8 @@ test.each([
     expect(fault?.message).toBe(`program backup keeps restarting (exit status 3), ${rest}`);
   },
 );
+
+test('the result of starting a member that lacks its peer names the peer that does not run', () => {
+  const cluster = evaluateWorld(databasePair([KILLED, { role: 'candidate', fault: NO_WAL }]));
+  expect(healthStatus(cluster, 'db', 'node02', 0).detail).toContain('db does not run on node01');
+});

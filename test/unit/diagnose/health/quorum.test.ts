@@ -24,6 +24,7 @@ import {
   advanceClock,
   afterPoll,
   afterPolls,
+  type CheckResponder,
   evaluateWorld,
   failingProbe,
   makeUnit,
@@ -377,6 +378,20 @@ describe('the voters of a group', () => {
       evaluateWorld(afterPolls(known, 3, groupOfFive({ node05: 'unreachable' }))).services.get('chainfire')
         ?.quorum,
     ).toMatchObject({ expected: 3, votes: 3 });
+  });
+
+  test('a learner that has never been healthy gets no vote when it stops', () => {
+    const respondWithLearner =
+      (learner: CheckResponder): CheckResponder =>
+      (target, atMs) =>
+        (target.instance === 'chainfire@node05' ? learner : groupOfFive())(target, atMs);
+    const unjoined = afterPolls(
+      worldWithNodes(5),
+      3,
+      respondWithLearner((_, atMs) => unhealthyResponse(atMs, { raft: 'learner' })),
+    );
+    const stopped = afterPolls(unjoined, 3, groupOfFive({ node05: 'refusing' }));
+    expect(chainfireState(stopped).quorum).toMatchObject({ expected: 3, nonVoting: ['node04', 'node05'] });
   });
 
   test('a member that has never responded is assumed to be a voter', () => {
