@@ -20,7 +20,7 @@ The state of the unit, its log and its listening sockets are watched for every s
 /** Explanations for rules that a file expresses as a script, a pattern or a metric, by first unit and id of the check. */
 export const RULES: Readonly<Record<string, readonly string[]>> = {
   'haproxy backends': ['Unhealthy if a backend has no working server.'],
-  'corosync quorum': ['Unhealthy if its journal says that it has no quorum.'],
+  'chrony sources': ['Unhealthy if chronyd does not answer.'],
   'keepalived addresses': [
     'The script reads the virtual addresses from `/etc/keepalived/keepalived.conf`, and looks for each one on the node and with ARP.',
     'Unhealthy if no host answers for an address, or if two nodes hold the same address.',
