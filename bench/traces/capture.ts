@@ -3,6 +3,10 @@
  * imports little.
  */
 
+import { channel } from 'node:diagnostics_channel';
+import type { ActionEnd } from '../../src/act/outcome/goal.ts';
+import type { Verification } from '../../src/act/outcome/verifier.ts';
+import type { Submission } from '../../src/act/outcome/verify-action.ts';
 import type { Cluster } from '../../src/model/cluster.ts';
 import { isAnalysedFact } from '../../src/model/collector-results.ts';
 import { type TraceEvent, traceChannel } from '../../src/observe/trace.ts';
@@ -17,6 +21,25 @@ export const findingsKey = ({ headline, findings }: Cluster): string =>
   [headline.verdict, ...findings.map(({ id }) => id)].join(' ');
 
 export type CapturedLine = { readonly entry: unknown; readonly findings?: string };
+
+/** What `verifyAction` publishes at its beginning, and at its end. */
+type VerificationEvent =
+  { readonly verification: Verification; readonly sent: Submission } | { readonly end: ActionEnd };
+
+const verificationChannel = channel('plasmatop:verification');
+
+const verificationEntryOf = (event: VerificationEvent): Entry => {
+  if ('end' in event) return { kind: 'verified', outcome: event.end.outcome, message: event.end.message };
+  const { options, plan, before, baseline } = event.verification;
+  const { sentAt, sinceMs, snapshotBefore, lostResult, isStep, canary } = event.sent;
+  const times = {
+    atMs: options.clock.now(),
+    beganMs: baseline.beganMs,
+    beforeMs: before.atMs,
+    sentAtMs: sentAt.wallMs,
+  };
+  return { kind: 'sent', plan, ...times, sinceMs, snapshotBefore, lostResult, isStep, canaryMs: canary?.ms };
+};
 
 /** Calls `write` with one line of JSON, a `CapturedLine`, for each entry. Returns a function that ends the capture. */
 export const capture = (write: (line: string) => void): (() => void) => {
@@ -54,6 +77,12 @@ export const capture = (write: (line: string) => void): (() => void) => {
     const findings = event.kind === 'evaluated' ? findingsKey(event.cluster) : undefined;
     if (entry !== undefined) write(toJson({ entry, findings } satisfies CapturedLine));
   };
+  const verificationListener = (event: unknown): void =>
+    write(toJson({ entry: verificationEntryOf(event as VerificationEvent) } satisfies CapturedLine));
   traceChannel.subscribe(listener);
-  return () => traceChannel.unsubscribe(listener);
+  verificationChannel.subscribe(verificationListener);
+  return () => {
+    traceChannel.unsubscribe(listener);
+    verificationChannel.unsubscribe(verificationListener);
+  };
 };

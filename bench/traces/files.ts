@@ -16,6 +16,10 @@ const SUFFIX = '.jsonl.br';
 /** Readings repeat at distances of many kilobytes, which only a large window reaches. */
 const COMPRESSION = { params: { [constants.BROTLI_PARAM_QUALITY]: 9, [constants.BROTLI_PARAM_LGWIN]: 24 } };
 
+export const compress = (text: string): Buffer => brotliCompressSync(text, COMPRESSION);
+
+export const decompress = (data: Buffer): string => brotliDecompressSync(data).toString();
+
 export const traceNames = (): readonly string[] =>
   readdirSync(TRACES_FOLDER)
     .flatMap((file) => (file.endsWith(SUFFIX) ? basename(file, SUFFIX) : []))
@@ -29,7 +33,7 @@ export const readTrace = (name: string): Trace => {
   const path = join(TRACES_FOLDER, name);
   return {
     truth: truthSchema.parse(JSON.parse(readFileSync(`${path}.json`, 'utf8'))),
-    ...decodeTrace(brotliDecompressSync(readFileSync(path + SUFFIX)).toString()),
+    ...decodeTrace(decompress(readFileSync(path + SUFFIX))),
   };
 };
 
@@ -37,7 +41,7 @@ export const readTrace = (name: string): Trace => {
 export const writeTrace = (name: string, truth: Truth, text: string): void => {
   const path = join(TRACES_FOLDER, name);
   writeFileSync(`${path}.json`, `${JSON.stringify(truth, undefined, 2)}\n`);
-  writeFileSync(path + SUFFIX, brotliCompressSync(text, COMPRESSION));
+  writeFileSync(path + SUFFIX, compress(text));
 };
 
 export type Scores = ReadonlyMap<string, Score>;

@@ -1,10 +1,12 @@
 /** Defines the contents of a trace. README.md in this folder describes the format. All times are ms since the epoch. */
+
 import * as z from 'zod';
+import { planSchema } from '../../src/model/action.ts';
 import { evaluationOptionsSchema } from '../../src/model/cluster-schema.ts';
 import { type AnalysedFact, isAnalysedFact } from '../../src/model/collector-results.ts';
 import { inventorySchema } from '../../src/model/inventory-schema.ts';
 import { measurementSchema } from '../../src/model/measurement-schema.ts';
-import { observationSchema } from '../../src/model/observation.ts';
+import { observationSchema, snapshotSchema } from '../../src/model/observation.ts';
 import type { Shape } from '../../src/model/schema.ts';
 import { topologySchema } from '../../src/model/topology-schema.ts';
 
@@ -31,6 +33,21 @@ export const entrySchema = z.discriminatedUnion('kind', [
     load: z.object({ lateShare: number, lateMs: number, behindMs: number, cpuShare: number }).optional(),
     observations: z.array(observationSchema),
   }),
+  /** The verification of an action begins. `beforeMs` is the time of the evaluation with which it compares. */
+  z.object({
+    kind: z.literal('sent'),
+    plan: planSchema,
+    atMs: number,
+    beganMs: number,
+    beforeMs: number,
+    sentAtMs: number,
+    sinceMs: number,
+    snapshotBefore: snapshotSchema.optional(),
+    lostResult: z.object({ why: z.string(), timedOut: z.boolean(), exitCode: number.optional() }).optional(),
+    isStep: z.boolean(),
+    canaryMs: number.optional(),
+  }),
+  z.object({ kind: z.literal('verified'), outcome: z.string(), message: z.string() }),
 ]);
 export type Entry = Shape<typeof entrySchema>;
 

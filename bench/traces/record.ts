@@ -1,10 +1,13 @@
 /** `npm run trace`: runs lab trials, and stores their traces. See README.md in this folder. */
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { program } from '../../test/e2e/driver.ts';
+import { BARE_HOSTS } from '../faults/course.ts';
 import { labObstacle, runInLabs } from '../faults/labs.ts';
 import { type Setting, withRig } from '../faults/rig.ts';
+import { type ActionTrial, actionTraceFile, actionTrials, recordAction } from './action-trials.ts';
 import { encodeTrace } from './codec.ts';
 import { readArguments, refuse } from './command-line.ts';
 import { isSetAside, traceNames, writeTrace } from './files.ts';
@@ -12,16 +15,28 @@ import { runTracedTrial, type TracedTrial, tracedTrials } from './trials.ts';
 
 const USAGE = 'usage: npm run trace -- NAME… | --missing | --list';
 
-const record = async (trial: TracedTrial, place: Pick<Setting, 'lab' | 'signal'>): Promise<void> => {
+type Trial = TracedTrial | ActionTrial;
+type Place = Pick<Setting, 'lab' | 'signal' | 'program' | 'traceFile'> & { readonly traceFile: string };
+
+const recordDiagnosis = async (trial: TracedTrial, place: Place): Promise<void> => {
   const { name, truth, account, isFirstBoot, hosts } = trial;
+  const setting = { ...place, cluster: truth.cluster, account, isFirstBoot, hosts };
+  const timeline = await withRig(setting, (rig) => runTracedTrial(rig, trial));
+  const completeLines = readFileSync(place.traceFile, 'utf8').split('\n').slice(0, -1);
+  writeTrace(name, truth, encodeTrace(completeLines, timeline));
+};
+
+const record = async (trial: Trial, lab: Pick<Setting, 'lab' | 'signal'>): Promise<void> => {
+  const { name, hosts } = trial;
   const folder = mkdtempSync(join(tmpdir(), 'plasmatop-trace-'));
-  const traceFile = join(folder, 'entries.jsonl');
+  const place = { ...lab, program, traceFile: join(folder, 'entries.jsonl') };
   try {
-    const setting = { ...place, cluster: truth.cluster, account, program, traceFile, isFirstBoot, hosts };
-    const timeline = await withRig(setting, (rig) => runTracedTrial(rig, trial));
-    const completeLines = readFileSync(traceFile, 'utf8').split('\n').slice(0, -1);
-    writeTrace(name, truth, encodeTrace(completeLines, timeline));
-    console.log(`${name}: recorded${isSetAside(name) ? ', and set aside' : ''}`);
+    if ('truth' in trial) await recordDiagnosis(trial, place);
+    else
+      await withRig({ ...place, cluster: BARE_HOSTS, isFirstBoot: true, hosts }, (rig) =>
+        recordAction(rig, trial, place.traceFile),
+      );
+    console.log(`${name}: recorded${'truth' in trial && isSetAside(name) ? ', and set aside' : ''}`);
   } catch (error) {
     console.error(`${name}: not recorded: ${(error as Error).message}`);
     process.exitCode = 1;
@@ -30,21 +45,27 @@ const record = async (trial: TracedTrial, place: Pick<Setting, 'lab' | 'signal'>
   }
 };
 
-const trials = tracedTrials();
+const trials: readonly Trial[] = [...tracedTrials(), ...actionTrials()];
 const { flags, names } = readArguments(
   USAGE,
   ['missing', 'list'],
   trials.map(({ name }) => name),
 );
-const recordedNames = traceNames();
+const recordedNames = [
+  ...traceNames(),
+  ...trials.flatMap(({ name }) => (existsSync(actionTraceFile(name)) ? name : [])),
+];
 if (flags.has('list')) {
   for (const { name } of trials) console.log(recordedNames.includes(name) ? name : `${name} (missing)`);
 } else {
   if (names.length === 0 && !flags.has('missing')) refuse(USAGE, 64);
   const obstacle = labObstacle();
   if (obstacle !== undefined) refuse(obstacle, 69);
-  const isWanted = ({ name }: TracedTrial): boolean =>
+  const isWanted = ({ name }: Trial): boolean =>
     names.includes(name) || (flags.has('missing') && !recordedNames.includes(name));
   // The replay that verifies a trace blocks this process, and would disturb the user of a second lab.
-  if (!(await runInLabs(trials.filter(isWanted), 1, record))) process.exitCode = 1;
+  // The trials of actions have no such user.
+  const wanted = trials.filter(isWanted);
+  if (!(await runInLabs(wanted, wanted.some((trial) => 'truth' in trial) ? 1 : 2, record)))
+    process.exitCode = 1;
 }

@@ -44,8 +44,8 @@ const createAnalyses = () => {
   };
 };
 
-/** Yields the console's state after each evaluation. Throws if the first entry is not a configuration. */
-export function* replay([first, ...entries]: readonly Entry[]): Generator<AppState> {
+/** Yields each entry with the console's state after it. Throws if the first entry is not a configuration. */
+export function* replayEntries([first, ...entries]: readonly Entry[]): Generator<readonly [Entry, AppState]> {
   let state = stateAtStart(first);
   const analyses = createAnalyses();
   for (const entry of entries) {
@@ -64,8 +64,13 @@ export function* replay([first, ...entries]: readonly Entry[]): Generator<AppSta
       case 'evaluated': {
         const observations = [...entry.observations, ...analyses.takeResults()];
         state = reduce(state, { kind: 'observed', observations, nowMs: entry.atMs, load: entry.load }).state;
-        yield state;
       }
     }
+    yield [entry, state];
   }
+}
+
+/** Yields the console's state after each evaluation. Throws if the first entry is not a configuration. */
+export function* replay(entries: readonly Entry[]): Generator<AppState> {
+  for (const [{ kind }, state] of replayEntries(entries)) if (kind === 'evaluated') yield state;
 }

@@ -72,7 +72,7 @@ const addToHistory = (
       return {};
     case 'journal-history':
       replaceJournal(analysis.logs, measurement);
-      addPossibleEchoes(analysis.echoes, measurement.lines);
+      addPossibleEchoes(analysis.echoes, measurement.lines, true);
       addLines(analysis.lineKinds, measurement.lines, measurement.past?.fromMs);
       return {};
     case 'journal-lines':

@@ -53,8 +53,12 @@ export const addConnection = ({ connectionsMs }: Echoes, unit: UnitName, atMs: n
   connectionsMs.set(unit, [...earlierMs, atMs].slice(-KEPT.connections));
 };
 
-/** Notes the lines that may be echoes, oldest first. */
-export const addPossibleEchoes = ({ connectionsMs, kinds }: Echoes, lines: readonly LogLine[]): void => {
+/** Notes the lines that may be echoes, oldest first. `isReread` says that some of them may have been noted before. */
+export const addPossibleEchoes = (
+  { connectionsMs, kinds }: Echoes,
+  lines: readonly LogLine[],
+  isReread = false,
+): void => {
   if (connectionsMs.size === 0) return;
   for (const line of lines) {
     const hasAddress = ADDRESS.test(line.text);
@@ -68,7 +72,8 @@ export const addPossibleEchoes = ({ connectionsMs, kinds }: Echoes, lines: reado
     if (!unitKinds.has(group) && unitKinds.size >= KEPT.kinds) continue;
     const earlierMs = unitKinds.get(group)?.timesMs ?? [];
     // A burst of lines must not displace the times of earlier ones.
-    if (line.atMs - (earlierMs.at(-1) ?? 0) < BURST_MS) continue;
+    const gapMs = line.atMs - (earlierMs.at(-1) ?? 0);
+    if (gapMs < BURST_MS && (isReread || gapMs > -BURST_MS)) continue;
     unitKinds.set(group, { isError, hasAddress, timesMs: [...earlierMs, line.atMs].slice(-KEPT.lines) });
   }
 };

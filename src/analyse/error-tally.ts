@@ -10,7 +10,7 @@ import { WARNING } from '../logs/log-types.ts';
 import { messageOf } from '../logs/message.ts';
 import { templateOf } from '../logs/new-lines.ts';
 import { recordsOf } from '../logs/records.ts';
-import type { ErrorPattern, RepeatingError } from '../model/log.ts';
+import type { ErrorLog, ErrorPattern, RepeatingError } from '../model/log.ts';
 import type { LogLine } from '../model/observation.ts';
 import {
   addEvents,
@@ -36,6 +36,8 @@ export type ErrorTally = {
   /** Absent until the unit's past has been read. */
   readonly past?: Coverage;
   lastLine?: LogLine;
+  /** Lines are grouped by their whole template, and not only by its first words. */
+  readonly isExact?: true;
 };
 
 const MAX_GROUPS = 64;
@@ -78,7 +80,7 @@ const countRecord = (tally: ErrorTally, line: LogLine): void => {
   const series = isFailure ? tally.errorGroups : tally.ordinaryGroups;
   const template =
     !isFailure && ACCESS_STATUS.test(line.text) ? REQUESTS_GROUP : templateOf(messageOf(line.text));
-  const group = groupOf(template);
+  const group = tally.isExact ? template : groupOf(template);
   if (isFailure && !series.has(group)) addToGroup(series, DISSIMILAR_GROUP, line, template);
   addToGroup(series, group, line, template);
   if (series.size <= MAX_GROUPS) return;
@@ -210,3 +212,31 @@ export const lineBeforeSilence = (
     ? { ...redactLogLine(lastLine), flowBeganMs: Math.min(...beginnings) }
     : undefined;
 };
+
+/** The kinds of errors in these lines, which come oldest first, and the time of the last line. */
+export const errorLogOf = (lines: readonly LogLine[]): ErrorLog => {
+  const tally: ErrorTally = { errorGroups: new Map(), ordinaryGroups: new Map(), isExact: true };
+  countLines(tally, lines);
+  return { errors: errorPatterns(tally), lastLineMs: lines.at(-1)?.atMs ?? 0 };
+};
+
+/**
+ * The kinds of errors that are new since `sinceMs`, each with its count since then. An error that had ended and has
+ * returned is new, too, and has the field `resumed`. Only the end of a long log is read, so the kinds that an earlier
+ * reading has shown are passed as `known`.
+ */
+export const errorsSince = (
+  errors: readonly ErrorPattern[],
+  sinceMs: number,
+  known: readonly ErrorPattern[] = [],
+): readonly ErrorPattern[] => {
+  const knownTemplates = new Set(known.map(({ text }) => templateOf(text)));
+  return errors.flatMap(({ resumed, ...error }): ErrorPattern | [] => {
+    if (error.firstMs >= sinceMs && !knownTemplates.has(templateOf(error.text))) return error;
+    return resumed && resumed.atMs >= sinceMs ? { ...error, resumed, count: resumed.count } : [];
+  });
+};
+
+/** The errors that are in the log `after`, and were never logged `before`. */
+export const firstErrorsBetween = (before: ErrorLog, after: ErrorLog): readonly ErrorPattern[] =>
+  errorsSince(after.errors, before.lastLineMs + 1, before.errors).filter(({ resumed }) => !resumed);

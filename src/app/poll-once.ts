@@ -21,7 +21,6 @@ import { pause } from '../lib/pause.ts';
 import { tryRead } from '../lib/try-read.ts';
 import type { Cluster, EvaluationOptions } from '../model/cluster.ts';
 import type { CheckTarget, NodeName } from '../model/inventory.ts';
-import { assessmentOf } from '../model/lookup.ts';
 import type { NodeUnits, Observation, ProbeResult } from '../model/observation.ts';
 import { expectedTargets } from '../model/topology/graph.ts';
 import { isFailing } from '../model/unit-state.ts';
@@ -246,7 +245,7 @@ const diagnoseNodes = async (
     ({ node }) => sampleNodes.has(node.name) || snapshots.get(node.name)?.units.some(isFailing),
   );
   const suspectHosts = hosts.filter(
-    (host) => !faultyHosts.includes(host) && suspicionOf(assessmentOf(cluster), host.node.name) !== 'none',
+    (host) => !faultyHosts.includes(host) && suspicionOf(cluster, host.node.name) !== 'none',
   );
   if (faultyHosts.length + suspectHosts.length === 0) return cluster;
   await Promise.all([

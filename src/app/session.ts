@@ -29,7 +29,7 @@ import type { SudoMode } from '../model/actions/verbs.ts';
 import { isGoodOutcome } from '../model/actions/verbs.ts';
 import type { NodeName } from '../model/inventory.ts';
 import { unitOn } from '../model/lookup.ts';
-import type { SshState } from '../model/observation.ts';
+import type { Observation, SshState } from '../model/observation.ts';
 import type { PlanRequest, RolloutPlan } from '../model/rollout.ts';
 import { stabilityPeriodMs } from '../model/topology/check-schedule.ts';
 import type { KnownRoutes } from '../observe/checks/routes.ts';
@@ -41,8 +41,6 @@ import { type CollectorMemories, nodeCollectors } from '../observe/poll/node-col
 import { createNodeStability } from '../observe/poll/node-stability.ts';
 import { echoWatch, sensitivityOf, withPassivePortChecks } from '../observe/poll/passive-port-checks.ts';
 import { createPoller, tickMsFor } from '../observe/poll/poller.ts';
-import { inspectUnits } from '../observe/processes/inspect.ts';
-import { listConnections } from '../observe/sockets/sockets.ts';
 import type { SshPool } from '../observe/ssh/pool.ts';
 import { waitAtMost } from '../observe/ssh/wait.ts';
 import type { RootAccess } from '../observe/sudo/as-root.ts';
@@ -53,6 +51,7 @@ import type { AppStore } from '../state/store.ts';
 import { planningState } from '../state/unit-preview.ts';
 import { readAuditFacts } from './audit-facts.ts';
 import { createReadingsWait, type NodeReading } from './await-readings.ts';
+import { comparisonReadings } from './comparison-readings.ts';
 import { consoleActionsReader } from './console-actions.ts';
 import { pollTasks, shouldCheckRights } from './polling.ts';
 import { createRecentActions } from './recent-actions.ts';
@@ -222,6 +221,10 @@ export const createSession = ({
     await Promise.all(readings.map(({ done }) => done));
     inbox.flush();
   };
+  const reportAtOnce = (observations: readonly Observation[]): void => {
+    for (const observation of observations) observe(observation);
+    inbox.flush();
+  };
   const readRequests = (sinceMs: number): Promise<void> =>
     finishReadings(
       [...nodesAwaitingRequests(cluster(), sinceMs)].map((node) => ({
@@ -279,9 +282,7 @@ export const createSession = ({
         audit,
         otherConsoles,
         readStartConditions: (plan, sudoInput) => finishReadings(startReadings('send', [plan], sudoInput)),
-        inspect: (connection, units, options) =>
-          inspectUnits(connection, units, { ...options, sudo: ssh.sudo }),
-        listConnections,
+        ...comparisonReadings({ connections, clock, cluster, sudo: ssh.sudo, report: reportAtOnce }),
         password: ssh.sudo && ssh.sudoNeedsPassword ? password : undefined,
         clock,
         cluster,

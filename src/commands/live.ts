@@ -2,6 +2,7 @@
 
 import { once } from 'node:events';
 import { tmpdir } from 'node:os';
+import { settle, waiting } from '../act/outcome/settle.ts';
 import type { App, AppOptions } from '../app/app.ts';
 import type { Config } from '../config/types.ts';
 import type { Cluster } from '../model/cluster.ts';
@@ -103,29 +104,25 @@ export const untilAborted = async (signal: AbortSignal): Promise<void> => {
  * Waits until `isSatisfied` accepts the state, the time is up, or a signal comes. Time in which this process could not
  * run does not count.
  */
-export const untilState = (
+export const untilState = async (
   store: AppStore,
   isSatisfied: (state: AppState) => boolean,
   timeoutMs: number,
   { clock, stopped }: Pick<CommandContext, 'clock' | 'stopped'>,
-): Promise<'met' | 'timeout' | 'stopped'> =>
-  new Promise((resolve) => {
-    const end = (result: 'met' | 'timeout' | 'stopped'): void => {
-      unsubscribe();
-      cancelDeadline();
-      stopped.removeEventListener('abort', onStopped);
-      resolve(result);
-    };
-    const check = (state: AppState): void => {
-      if (isSatisfied(state)) end('met');
-    };
-    const onStopped = (): void => end('stopped');
-    const unsubscribe = store.subscribe(check);
-    const cancelDeadline = clock.afterActiveMs(timeoutMs, () => end('timeout'));
-    stopped.addEventListener('abort', onStopped, { once: true });
-    if (stopped.aborted) onStopped();
-    else check(store.getState());
+): Promise<'met' | 'timeout' | 'stopped'> => {
+  const deadline = new AbortController();
+  const cancelDeadline = clock.afterActiveMs(timeoutMs, () => deadline.abort());
+  const source = { subscribe: store.subscribe, clock, signal: AbortSignal.any([stopped, deadline.signal]) };
+  let seenState: AppState | undefined;
+  const result = await settle(source, () => {
+    const isNew = seenState !== store.getState();
+    seenState = store.getState();
+    return (isNew && isSatisfied(seenState)) || waiting();
   });
+  cancelDeadline();
+  if (result === true) return 'met';
+  return stopped.aborted ? 'stopped' : 'timeout';
+};
 
 /** The ssh failures that may be temporary: a busy node or host answers late, and the next attempt may succeed. */
 const TEMPORARY_FAILURES: readonly SshFailureKind[] = ['timeout', 'closed', 'busy'];

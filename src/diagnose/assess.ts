@@ -4,8 +4,10 @@
  * service is evaluated from its instances, and a node from what runs on it. This is the first stage of the diagnosis.
  * Pure.
  */
+
 import type { ClusterHealth, InstanceState, LevelState, NodeState, ServiceState } from '../model/cluster.ts';
 import type { NodeName } from '../model/inventory.ts';
+import type { InstanceMemory } from '../model/memory-schema.ts';
 import { reuseEqualEntries, reuseIfEqual } from '../model/structural-sharing.ts';
 import { type Placement, placementsOf } from '../model/topology/placements.ts';
 import type { ServiceName, Topology } from '../model/topology.ts';
@@ -22,7 +24,7 @@ import { evaluateCapabilities } from './impact/capabilities.ts';
 /** When the instance went down. A start attempt does not reset this time, so that a crash loop is one outage. */
 const downSince = (
   { verdict }: EvaluatedInstance,
-  previousState: InstanceState | undefined,
+  previousState: InstanceMemory | undefined,
   nowMs: number,
 ): number | undefined => {
   if (verdict === 'down') return previousState?.downSinceMs ?? nowMs;
@@ -40,30 +42,21 @@ const explanationOf = ({
   return missingStep === undefined ? {} : { missingStep };
 };
 
-/** Converts an evaluated instance to its published state. Returns the previous object if nothing has changed. */
+/** Converts an evaluated instance to its published state. */
 const toState = (instance: EvaluatedInstance, { previous, nowMs }: EvaluationInput): InstanceState => {
   const previousState = previous?.instances.get(instance.id);
   // The fields that only the evaluation uses are left out: some of them change at every poll.
-  const {
-    mayBeSymptom,
-    hasTimeToStart,
-    disconnectedServices,
-    roleSeenMs,
-    mayBeSteppingDown,
-    upMs,
-    unreachable,
-    overdue,
-    ...state
-  } = instance;
+  const { disconnectedServices, roleSeenMs, mayBeSteppingDown, upMs, unreachable, overdue, ...state } =
+    instance;
   const { blockedBy, stoppedWith, missingStep, ...publicFields } = state;
   const hasSameVerdict = previousState?.verdict === instance.verdict;
   const downSinceMs = downSince(instance, previousState, nowMs);
-  return reuseIfEqual(previousState, {
+  return {
     ...publicFields,
     ...explanationOf(instance),
     sinceMs: hasSameVerdict ? previousState.sinceMs : nowMs,
     ...(downSinceMs !== undefined && { downSinceMs }),
-  });
+  };
 };
 
 /** A level is a layer of the topology, such as storage. Its verdict is the worst among its services. */
@@ -140,9 +133,10 @@ const newestObservationAgeMs = ({ facts, nowMs }: EvaluationInput): number | und
 
 /** The health as of `nowMs`. Never throws. Parts that equal those of the previous state are the same objects. */
 export const assessHealth = (input: EvaluationInput): ClusterHealth => {
-  const { topology, inventory, facts, nowMs, previous, options } = input;
+  const { topology, inventory, facts, nowMs, options } = input;
   const placements = placementsOf(topology, inventory);
   const cache = cacheFor(input, placements);
+  const { previous } = cache;
   const evaluateContext = nodeContextEvaluator(input, placements);
   const contexts = inventory.nodes.map((node, index) =>
     cache.context(node.name, index, () => evaluateContext(node, index)),
@@ -162,7 +156,11 @@ export const assessHealth = (input: EvaluationInput): ClusterHealth => {
     standalone.map(({ instance }) => instance),
   );
   const members = evaluatedServices.flatMap((result) => result.members);
-  const instances = members.map((member, index) => cache.instance(member, index) ?? toState(member, input));
+  const instances = members.map(
+    (member, index) =>
+      cache.instance(member, index) ??
+      reuseIfEqual(previous?.instances.get(member.id), toState(member, input)),
+  );
   const instancesById = cache.instancesById(instances);
 
   const nodeStates = inventory.nodes.map(({ name }, nodeIndex): NodeState => {

@@ -1,12 +1,13 @@
 /** Tells the collectors and the analysis of a node what the diagnosis needs to know next. Pure. */
 
 import type { Plan } from '../model/action.ts';
-import type { Cluster, ClusterHealth, InstanceState } from '../model/cluster.ts';
+import type { Cluster, InstanceState } from '../model/cluster.ts';
 import type { Diagnostics } from '../model/diagnostics.ts';
 import { hasSubject, instanceSubject } from '../model/finding.ts';
 import type { Focus } from '../model/focus.ts';
+import { passesChecks } from '../model/health-conditions.ts';
 import type { NodeName } from '../model/inventory.ts';
-import { assessmentOf, instanceAt, passesChecks } from '../model/lookup.ts';
+import { instanceAt } from '../model/lookup.ts';
 import type { NodeUnits, UnitFacts } from '../model/observation.ts';
 import { startedUnits } from '../model/planned-change.ts';
 import { instancesWithUnits } from '../model/topology/shared-unit-names.ts';
@@ -23,18 +24,15 @@ import {
 import { isAgeUnknown } from './reasons/cause-text.ts';
 import { instanceOfUnit } from './signals/delays.ts';
 import { portsToFollowUp } from './signals/peers.ts';
-import { hopsByAwaitedInstance, suspectUnitsOn, suspicionOf, waitStates } from './signals/waits.ts';
+import { suspectUnitsOn, suspicionOf } from './signals/waits.ts';
 import { stoppedSinceMs } from './steps/manual-stop.ts';
 
 /** Whether other instances wait for this unit, with a delay that the diagnosis rates as harmful. */
-const causesHarmfulDelay = (cluster: ClusterHealth, node: NodeName, { unit }: UnitFacts): boolean => {
-  const instance = instanceOfUnit(cluster, node, unit);
-  return (
-    instance !== undefined &&
-    hopsByAwaitedInstance(cluster).has(instance) &&
-    waitStates(cluster).get(instance)?.delay.isHarmful === true
+const causesHarmfulDelay = (cluster: Cluster, node: NodeName, { unit }: UnitFacts): boolean =>
+  cluster.delayedInstances.some(
+    ({ id, isAwaited, isHarmful }) =>
+      isAwaited && isHarmful && id === instanceOfUnit(cluster, node, unit)?.id,
   );
-};
 
 /** The node's units that have a fault, with its onset, and then the healthy peers of faulty units elsewhere. */
 const unitsToSample = (cluster: Cluster, node: string, snapshot: NodeUnits) => {
@@ -95,11 +93,11 @@ const hasUnreadChanges = ({ facts, atMs }: Cluster, node: NodeName): boolean => 
 };
 
 export const focusOn = (cluster: Cluster, node: NodeName): Focus => ({
-  suspicion: () => suspicionOf(assessmentOf(cluster), node),
-  suspectUnits: () => suspectUnitsOn(assessmentOf(cluster), node),
+  suspicion: () => suspicionOf(cluster, node),
+  suspectUnits: () => suspectUnitsOn(cluster, node),
   isDiagnosed: () => nodesToDiagnose([...cluster.causes, ...cluster.warnings], cluster).has(node),
   hasUnreadChanges: () => hasUnreadChanges(cluster, node),
-  delaysRequests: (unit) => causesHarmfulDelay(assessmentOf(cluster), node, unit),
+  delaysRequests: (unit) => causesHarmfulDelay(cluster, node, unit),
   unitsToSample: (snapshot) => unitsToSample(cluster, node, snapshot),
   instancesToDiagnose: (lastResult) => instancesToDiagnose(cluster, node, lastResult),
   diagnosticsOf: (instance) => unitDiagnosticsOf(instance, cluster),

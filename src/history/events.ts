@@ -4,13 +4,13 @@
  */
 
 import { concurrentLeadersOf } from '../diagnose/health/split.ts';
-import { asObserved } from '../diagnose/impact/dependants.ts';
 import { causeText } from '../diagnose/reasons/cause-text.ts';
 import { reasonText } from '../diagnose/reasons/text.ts';
 import { verdictSentence } from '../diagnose/summary/headline.ts';
 import type { Cluster, ClusterEvent, InstanceState, NodeState, ServiceState } from '../model/cluster.ts';
 import { EPISODES_TO_RECUR } from '../model/fault-series.ts';
 import { type Finding, hasSubject, instanceSubject } from '../model/finding.ts';
+import { observedCondition } from '../model/health-conditions.ts';
 import { type InstanceId, instanceId } from '../model/inventory.ts';
 import { isNodeUnreachable, isOverdue } from '../model/lookup.ts';
 import { listNodes } from '../model/text/name-lists.ts';
@@ -48,22 +48,21 @@ const isStaleFromLag = (cluster: Cluster | undefined, instance: InstanceState | 
 
 /** Returns the change of an instance's verdict, unless it is routine or another event reports it. */
 const instanceChange = (previous: Cluster | undefined, next: Cluster, instance: InstanceState): Change[] => {
-  const previousInstance = previous?.instances.get(instance.id);
-  // `asObserved` removes a degradation that was only concluded from the topology.
-  const before = previousInstance && asObserved(previousInstance);
+  const before = previous?.instances.get(instance.id);
+  const from = before && observedCondition(before).verdict;
+  const { verdict: to, reason } = observedCondition(instance);
   if (isCoveredByNode(next, instance)) return [];
   const wasCoveredByNode = isCoveredByNode(previous, instance);
-  const hasProblem = instance.verdict !== 'ok' && instance.verdict !== 'unknown';
+  const hasProblem = to !== 'ok' && to !== 'unknown';
   // An instance that is still down when its node answers again has had no event yet, so it gets one.
-  if (before?.verdict === instance.verdict && !(wasCoveredByNode && hasProblem)) return [];
+  if (from === to && !(wasCoveredByNode && hasProblem)) return [];
   // The node became unreachable or came back. That is its own event; a healthy instance that reappears needs none.
-  const returnedHealthy = instance.verdict === 'ok' && wasCoveredByNode;
+  const returnedHealthy = to === 'ok' && wasCoveredByNode;
   const isFirstResult = hasNoResult(instance) || (hasNoResult(before) && !hasProblem);
   // When the console itself lags, the cluster gets one event and the instances get none.
   const isLag = isStaleFromLag(next, instance) || (isStaleFromLag(previous, before) && !hasProblem);
   if (returnedHealthy || isFirstResult || isLag) return [];
-  const reason = reasonText(instance.reason);
-  return [{ subject: instanceSubject(instance), from: before?.verdict, to: instance.verdict, reason }];
+  return [{ subject: instanceSubject(instance), from, to, reason: reasonText(reason) }];
 };
 
 /** The quorum's status, or `split`. A lost quorum outweighs a dispute about its leader. */
@@ -212,8 +211,7 @@ export const diffEvents = (previous: Cluster | undefined, next: Cluster, nextSeq
     for (const node of next.nodes.values()) changes.push(...nodeChange(previous?.nodes.get(node.name), node));
   }
   if (previous?.instances !== next.instances) {
-    for (const instance of next.instances.values())
-      changes.push(...instanceChange(previous, next, asObserved(instance)));
+    for (const instance of next.instances.values()) changes.push(...instanceChange(previous, next, instance));
   }
   if (previous?.services !== next.services) {
     for (const service of next.services.values()) {

@@ -78,8 +78,8 @@ export type MemberRole = Shape<typeof memberRoleSchema>;
 export const replicaSchema = z.object({
   /** `new`: never seen to be current. `unproved`: was current, but nothing shows that it still is. */
   status: z.enum(['new', 'current', 'unproved', 'behind']),
-  /** The leader's `position` at `atMs`, which this member has not reached. `from` was the member's position then. */
-  owes: z.object({ position: number, atMs: number, from: number }).optional(),
+  /** The leader's `position` at `atMs`, which this member has not reached. The member was at `from` at `fromMs`. */
+  owes: z.object({ position: number, atMs: number, from: number, fromMs: number.optional() }).optional(),
   /** The node of the leader whose writes this member has missed. Kept until the member has caught up, or leads. */
   missed: z.string().optional(),
   /** A member that had missed the writes of this former leader has taken over. Kept until this one follows a leader. */

@@ -18,11 +18,12 @@ import type {
   Verdict,
 } from './cluster-schema.ts';
 import type { LatestResults } from './collector-results.ts';
-import type { FaultSeries } from './fault-series.ts';
 import type { Finding } from './finding.ts';
+import type { Conditions } from './health-conditions.ts';
 import type { HostFault, HostHistory } from './host.ts';
-import type { DismissedSigns, IdentifiedIncident } from './incident.ts';
+import type { IdentifiedIncident } from './incident.ts';
 import type { CheckId, CheckTarget, InstanceId, Inventory, NodeName } from './inventory.ts';
+import type { Memory } from './memory-schema.ts';
 import type { NodeUnits, ProbeResult, SshState, UnitFacts, UnmetConditions } from './observation.ts';
 import type { PowerTransition, Reason } from './reason.ts';
 import type { LastRun } from './service-history.ts';
@@ -110,13 +111,13 @@ export type CheckState = {
   readonly reason: Reason | undefined;
 };
 
-/** How members of a group contradict each other: several claim to lead, or they report different sizes or ids. */
-export type SplitKind = 'two-leaders' | 'sizes' | 'clusters';
-
 export type InstanceState = {
   readonly id: InstanceId;
   readonly service: ServiceName;
   readonly node: NodeName;
+  /** What each aspect says. To decide whether the instance works, use the queries in `health-conditions.ts`. */
+  readonly conditions: Conditions;
+  /** The verdict to show. It follows from the conditions, as do the label and the reason. */
   readonly verdict: Verdict;
   /** A label for a table cell: "4 ms", "failed", "no leader", or the status that the service reports. */
   readonly label: string;
@@ -127,13 +128,6 @@ export type InstanceState = {
   readonly stoppedWith?: StoppedWithDependency;
   /** The first-boot step that the instance lacks; set only while it is degraded because of that step. */
   readonly missingStep?: UnitName;
-  /** Set if the instance is degraded only because the members of its group contradict each other. */
-  readonly split?: SplitKind;
-  /**
-   * Set if the instance passes its checks, and is degraded only by a finding. With a `fault`, such as failing requests,
-   * it does not do its work properly. With a `warning`, it is not known to fail.
-   */
-  readonly degradedBy?: 'fault' | 'warning';
   /** When this verdict began. An instance that is healthy again after a finding has the time of its checks' verdict. */
   readonly sinceMs: number;
   /** When the instance was first seen down; failed attempts to start do not reset this. */
@@ -168,6 +162,8 @@ export type InstanceState = {
   readonly healthyRunStartMs?: number;
   /** The unit was running but disabled when first seen, so being disabled does not mean that it was retired. */
   readonly wasNeverEnabled?: boolean;
+  /** The instance was removed or disabled on purpose. */
+  readonly isRetired?: boolean;
   /** The earliest expiry of a certificate among the instance's checks. */
   readonly certificateNotAfterMs?: number;
   readonly insecure: boolean;
@@ -337,6 +333,15 @@ export type ClusterHealth = ObservedCluster & {
   readonly insecure: boolean;
 };
 
+export type DelayedInstance = Pick<InstanceState, 'id' | 'service' | 'node'> & {
+  /** Clients are seen to suffer. */
+  readonly isHarmful: boolean;
+  /** Other instances are seen to wait for this one. */
+  readonly isAwaited: boolean;
+  /** The requests fail at once, instead of being slow. */
+  readonly failsAtOnce: boolean;
+};
+
 /**
  * All that is known of a cluster at one moment, as `evaluateCluster` returns it. The states of its instances and
  * services include the findings. `lookup.ts` answers questions about it.
@@ -351,14 +356,9 @@ export type Cluster = ClusterHealth & {
   readonly causes: readonly Finding[];
   /** The problems that no failing instance shows: warnings, and users' requests that fail. */
   readonly warnings: readonly Finding[];
-  /**
-   * The health as the checks and systemd alone show it; absent if the findings add nothing to that. Only a later
-   * evaluation may read it, through `assessmentOf`.
-   */
-  readonly assessment?: ClusterHealth;
+  /** The instances on the way of slow or failing requests, whose nodes are read in more detail. Usually empty. */
+  readonly delayedInstances: readonly DelayedInstance[];
   /** The present incident, or one that has just ended. */
   readonly incident?: IdentifiedIncident;
-  readonly dismissedSigns?: DismissedSigns;
-  /** The faults of the last minutes, by which the next evaluation recognises one that recurs. */
-  readonly series: readonly FaultSeries[];
+  readonly memory: Memory;
 };

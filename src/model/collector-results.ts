@@ -45,6 +45,8 @@ export const REPLACES_PREVIOUS: { readonly [Name in ResultName]: (result: NodeRe
   programs: always,
   backends: always,
   pools: always,
+  inspections: always,
+  peerCounts: always,
   manifest: always,
   changes: always,
   blindSpots: always,

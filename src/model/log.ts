@@ -59,6 +59,10 @@ const errorPatternSchema = logLineSchema.pick({ unit: true, text: true }).extend
 /** The error records of one log that differ only in their numbers and names. `text` is the message of one of them. */
 export type ErrorPattern = Shape<typeof errorPatternSchema>;
 
+export const errorLogSchema = z.object({ errors: z.array(errorPatternSchema), lastLineMs: z.number() });
+/** The kinds of errors in one reading of a log, and the time of its last line. All times are by the node's clock. */
+export type ErrorLog = Shape<typeof errorLogSchema>;
+
 const newLineSchema = logLineSchema.pick({ unit: true, priority: true, file: true }).extend({
   /** When the first line of the kind was logged, by our clock. */
   atMs: z.number(),

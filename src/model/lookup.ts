@@ -28,15 +28,6 @@ type WithInstances = Pick<ClusterHealth, 'instances'>;
 /** One service on one node. */
 type InstanceRef = { readonly service: ServiceName; readonly node: NodeName };
 
-/** The input for the next evaluation, which must not take the findings of this one for results of checks. */
-export const assessmentOf = (cluster: Cluster): ClusterHealth => cluster.assessment ?? cluster;
-
-/** The instance's checks and systemd show no problem. That does not make it healthy: a finding may degrade it. */
-export const passesChecks = ({
-  verdict,
-  degradedBy,
-}: Pick<InstanceState, 'verdict' | 'degradedBy'>): boolean => verdict === 'ok' || degradedBy !== undefined;
-
 export const nodeByName = ({ nodes }: Pick<Inventory, 'nodes'>, name: NodeName): ClusterNode | undefined =>
   nodes.find((node) => node.name === name);
 

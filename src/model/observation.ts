@@ -14,6 +14,7 @@ import { diagnosticsSchema } from './diagnostics.ts';
 import { leftDrainedSchema } from './drain-schema.ts';
 import { followUpsSchema } from './follow-up-schema.ts';
 import { hostSchema } from './host.ts';
+import { peerCountSchema, unitInspectionSchema } from './inspection-schema.ts';
 import type { NodeName } from './inventory.ts';
 import { logErrorsSchema, logLineSchema, logSampleSchema } from './log.ts';
 import { maintenanceSchema } from './maintenance-schema.ts';
@@ -397,6 +398,9 @@ export const nodeResultsSchema = z.object({
   backends: z.array(balancerReadingSchema),
   /** Read when an action would interrupt a service that may be behind one of the node's load balancers. */
   pools: z.array(balancerPoolsSchema),
+  /** The latest readings for the actions on the node, the newest first. */
+  inspections: z.array(unitInspectionSchema),
+  peerCounts: z.array(peerCountSchema),
   manifest: manifestSchema,
   changes: changesSchema,
   /** The blind spots of all collectors. */

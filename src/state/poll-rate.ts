@@ -5,7 +5,7 @@ import { suspicionOf } from '../diagnose/signals/waits.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { Finding } from '../model/finding.ts';
 import type { NodeName } from '../model/inventory.ts';
-import { assessmentOf, membersOf } from '../model/lookup.ts';
+import { membersOf } from '../model/lookup.ts';
 import { SMALL_CLUSTER_NODES } from '../model/topology/check-schedule.ts';
 import { openRollouts } from './actions.ts';
 import { nodesIn } from './pane/scope.ts';
@@ -40,7 +40,7 @@ const relatedNodes = (cluster: Cluster): readonly NodeName[] => {
   return [
     ...affectedQuorums.flatMap(({ name }) => nodesIn(membersOf(cluster, name))),
     ...nodesToDiagnose([...cluster.causes, ...cluster.warnings], cluster),
-    ...nodeNames.filter((node) => suspicionOf(assessmentOf(cluster), node) !== 'none'),
+    ...nodeNames.filter((node) => suspicionOf(cluster, node) !== 'none'),
   ];
 };
 

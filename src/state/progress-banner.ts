@@ -13,14 +13,7 @@ import { singleActionOf } from '../model/actions/rollouts.ts';
 import { verbs } from '../model/actions/verbs.ts';
 import type { Cluster, Verdict } from '../model/cluster.ts';
 import { type Finding, hasOnlyAnomaly, hasSubject, type Subject, subjectNode } from '../model/finding.ts';
-import {
-  assessmentOf,
-  instancesAmong,
-  sshFailureOf,
-  subjectStep,
-  subjectUnit,
-  subjectUnitName,
-} from '../model/lookup.ts';
+import { instancesAmong, sshFailureOf, subjectStep, subjectUnit, subjectUnitName } from '../model/lookup.ts';
 import type { Rollout } from '../model/rollout.ts';
 import { allHardDependencies, serviceByUnit } from '../model/topology/graph.ts';
 import { BOOT_MAX_MS, elapsedOnNode, hasFailed, isSystemBooting, isSystemUp } from '../model/unit-state.ts';
@@ -133,7 +126,7 @@ export const headerState = oncePerState((state): AppState => {
   const { debouncedCluster: cluster = state.cluster, sentenceSource } = state;
   if (sentenceSource === undefined) return cluster === state.cluster ? state : { ...state, cluster };
   const headline = { ...cluster.headline, ...heldTexts(sentenceSource, cluster), isUnexplained: undefined };
-  return { ...state, cluster: { ...cluster, headline, assessment: assessmentOf(cluster) } };
+  return { ...state, cluster: { ...cluster, headline } };
 });
 
 /** True if a subject of the finding has already worked in this boot, so that it no longer counts as starting. */

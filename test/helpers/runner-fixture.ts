@@ -14,6 +14,7 @@ import { systemClock } from '../../src/lib/clock.ts';
 import type { Action, ActionRequest, Plan } from '../../src/model/action.ts';
 import type { InstanceId } from '../../src/model/inventory.ts';
 import type { UnitFacts } from '../../src/model/observation.ts';
+import { inspectionOf, type RawInspection } from '../../src/observe/processes/inspect.ts';
 import { healthyWorld, inventoryOf, topology, type World } from '../unit/act/world.ts';
 import { planRestart } from './plan-restart.ts';
 
@@ -46,6 +47,8 @@ export type RunnerFixtureOptions = Partial<RunnerOptions> & {
   readonly auditFile?: string;
   /** False: the polls bring no data from systemd. */
   readonly hasSnapshots?: boolean;
+  /** Answers each inspection of units. Without it, ports and logs are not compared. */
+  readonly readUnits?: () => RawInspection;
   /** The plans are for a sudo that asks for a password. */
   readonly sudoNeedsPassword?: boolean;
   readonly units?: Poller['units'];
@@ -66,6 +69,7 @@ export const createRunnerFixture = async (
     sudoNeedsPassword = false,
     units = {},
     isReadOnly = () => false,
+    readUnits,
     ...rest
   } = changes;
   const world = healthyWorld(inventory, Date.now());
@@ -103,6 +107,12 @@ export const createRunnerFixture = async (
     stableMs: () => 60,
     minWatchMs: 20_000,
     minCommandMs: 20_000,
+    inspect:
+      readUnits &&
+      (async (node, request) => {
+        const response = [inspectionOf(request, Date.now(), readUnits())];
+        world.observe([{ kind: 'inspections', node, response }], Date.now());
+      }),
     ...rest,
   };
   const { readOnly } = settings;

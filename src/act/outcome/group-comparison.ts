@@ -4,13 +4,14 @@
  */
 
 import { clusterIdOf, upstreamOf } from '../../diagnose/health/group-reports.ts';
-import { splitIn, verdictIgnoringSplit } from '../../diagnose/health/split.ts';
+import { splitIn } from '../../diagnose/health/split.ts';
 import { concurrentLeadersText, separateClustersText } from '../../diagnose/reasons/group-text.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
 import type { Cluster, InstanceState, ServiceState } from '../../model/cluster.ts';
 import { groupsOf } from '../../model/collections.ts';
+import { ownCondition } from '../../model/health-conditions.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import { instanceAt, membersOf, passesChecks, unitOn } from '../../model/lookup.ts';
+import { instanceAt, membersOf, unitOn } from '../../model/lookup.ts';
 import { sentenceList, shortList } from '../../model/text/phrases.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { runsOn } from '../../model/topology/graph.ts';
@@ -127,9 +128,7 @@ const isCutOff = ({ memberRole }: InstanceState): boolean =>
 
 /** Whether the member takes part in a group. Without a role, only its health can tell. */
 const takesPart = (member: InstanceState): boolean =>
-  member.memberRole === undefined
-    ? verdictIgnoringSplit(member) === 'ok' || passesChecks(member)
-    : !isCutOff(member);
+  member.memberRole === undefined ? ownCondition(member).verdict === 'ok' : !isCutOff(member);
 
 const memberFault = (cluster: Cluster, { service, node }: StepGroup): Fault | undefined => {
   const member = instanceAt(cluster, { service: service.name, node });

@@ -11,10 +11,11 @@ import { isJoinStep } from '../../model/topology/join-steps.ts';
 import { topologyAt } from '../../model/topology/shared-unit-names.ts';
 import type { Service, Step } from '../../model/topology.ts';
 import { isUp } from '../../model/unit-state.ts';
-import { type RunnerOptions, recoveryTimeoutMs } from '../run/runner-options.ts';
-import { awaitFacts } from './await-facts.ts';
-import { ABANDONED, type ActionEnd } from './goal.ts';
+import { recoveryTimeoutMs } from '../run/runner-options.ts';
+import type { ActionEnd } from './goal.ts';
 import { compareGroup, type GroupComparison, reportsGroup, type StepGroup } from './group-comparison.ts';
+import { polling } from './settle.ts';
+import { runVerifier, type Verification, type Verifier } from './verifier.ts';
 
 /** The members get this long to answer after the step, ms. */
 const RESPONSE_MS = 15_000;
@@ -99,40 +100,32 @@ const withComparisons = (
   ]);
 };
 
-/**
- * Notes the state of the groups before an action. The returned function adds their changes to the action's result, and
- * turns a success into `not-healthy` if a group stays worse or unjoined. It never waits for a step of another node.
- */
-export const createGroupVerifier = (options: RunnerOptions, plan: Plan, signal: AbortSignal) => {
-  const { clock } = options;
-  const before = options.cluster();
+/** The groups that the action may have changed. Discovery may add a service or a check while the step runs. */
+const currentGroups = ({ before, plan }: Verification, { topology }: Cluster): readonly StepGroup[] =>
+  groupsOf(before, plan, stepsOf(before, plan)).map((group) => ({
+    ...group,
+    service: serviceByName(topology, group.service.name) ?? group.service,
+  }));
+
+const groupVerifier: Verifier = (turn) => {
+  const { options, plan, before, end } = turn;
   const steps = stepsOf(before, plan);
   const isStepOnly = steps.some(({ unit }) => unit === plan.unit) && plan.units.length === 1;
-  // Discovery may add a service or a check while the step runs.
-  const groups = () =>
-    groupsOf(before, plan, steps).map((group) => ({
-      ...group,
-      service: serviceByName(options.cluster().topology, group.service.name) ?? group.service,
-    }));
-  const pollNow = (): void => {
-    const members = groups().flatMap(({ service }) => membersOf(before, service.name));
-    for (const node of new Set(members.map((member) => member.node))) options.pollNow(node);
-  };
-
   /** How long a comparison must last before it counts, ms. A join may take effect after its command has ended. */
-  const patienceMs = ({ verdict, mustJoin, awaitsResponse }: ComparedGroup, end: ActionEnd): number => {
+  const patienceMs = (
+    { verdict, mustJoin, awaitsResponse }: ComparedGroup,
+    names: readonly string[],
+  ): number => {
     if (awaitsResponse) return RESPONSE_MS;
     if (verdict === 'not-compared') return 0;
     if (verdict === 'bad' && isGoodOutcome(end.outcome)) return recoveryTimeoutMs(options, plan);
     if (verdict !== 'sound') return isStepOnly || mustJoin ? SETTLE_MS : 0;
-    return isStepOnly && isGoodOutcome(end.outcome)
-      ? options.stableMs(groups().map(({ service }) => service.name))
-      : 0;
+    return isStepOnly && isGoodOutcome(end.outcome) ? options.stableMs(names) : 0;
   };
 
-  return async (end: ActionEnd, onProgress: (message: string) => void): Promise<ActionEnd> => {
-    if (steps.length === 0 || ['cancelled', 'unknown', 'timeout'].includes(end.outcome)) return end;
-    if (groups().length === 0) {
+  return ({ cluster, sinceMs, waitedMs, nowMs }) => {
+    const groups = currentGroups(turn, cluster);
+    if (groups.length === 0) {
       const text = 'membership not compared: the step belongs to no group';
       return withComparisons(
         end,
@@ -140,21 +133,28 @@ export const createGroupVerifier = (options: RunnerOptions, plan: Plan, signal: 
         isStepOnly,
       );
     }
-    // Roles in process titles are not part of a poll.
-    if (groups().some(({ service }) => service.titles?.roles)) await options.readStartConditions?.(plan);
-    const startedAtMs = clock.activeMs();
-    const verifiedEnd = await awaitFacts<ActionEnd>(
-      { ...options, signal, pollNow },
-      clock.now(),
-      (sinceMs) => {
-        const compared = groups().map((group) => compareSince(before, options.cluster(), group, sinceMs));
-        if (compared.every((group) => clock.activeMs() - startedAtMs >= patienceMs(group, end)))
-          return withComparisons(end, compared, isStepOnly);
-        const fault = compared.find((group) => group.verdict === 'bad');
-        onProgress(`the step has ended, checking its group${fault ? `: ${fault.text}` : ''}`);
-        return undefined;
-      },
-    );
-    return verifiedEnd === 'cancelled' ? ABANDONED : { ...verifiedEnd, servesSinceMs: clock.now() };
+    const names = groups.map(({ service }) => service.name);
+    const compared = groups.map((group) => compareSince(before, cluster, group, sinceMs));
+    if (compared.every((group) => waitedMs >= patienceMs(group, names)))
+      return { ...withComparisons(end, compared, isStepOnly), servesSinceMs: nowMs };
+    const fault = compared.find((group) => group.verdict === 'bad');
+    const nodes = names.flatMap((name) => membersOf(before, name)).map(({ node }) => node);
+    return polling(options, nodes, {
+      progress: `the step has ended, checking its group${fault ? `: ${fault.text}` : ''}`,
+    });
   };
+};
+
+/**
+ * Adds the changes of the groups to the action's result, also to a bad one, and turns a success into `not-healthy` if a
+ * group stays worse or unjoined. It never waits for a step of another node.
+ */
+export const verifyGroups = async (verification: Verification, end: ActionEnd): Promise<ActionEnd> => {
+  const { options, plan, before } = verification;
+  if (stepsOf(before, plan).length === 0 || ['cancelled', 'unknown', 'timeout'].includes(end.outcome))
+    return end;
+  // Roles in process titles are not part of a poll.
+  if (currentGroups(verification, options.cluster()).some(({ service }) => service.titles?.roles))
+    await options.readStartConditions?.(plan);
+  return runVerifier(verification, end, groupVerifier);
 };

@@ -2,7 +2,7 @@
 
 import { doesNoWork } from '../../diagnose/health/serving.ts';
 import type { Plan, Risk } from '../../model/action.ts';
-import { isGoodOutcome, verbs } from '../../model/actions/verbs.ts';
+import { verbs } from '../../model/actions/verbs.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import { membersOf } from '../../model/lookup.ts';
 import { changedUnits } from '../../model/planned-change.ts';
@@ -10,10 +10,10 @@ import { withLocalProxies } from '../../model/pool-members.ts';
 import { isSystemOrJob, serviceByName } from '../../model/topology/graph.ts';
 import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
 import { hasFailed } from '../../model/unit-state.ts';
-import type { RunnerOptions } from '../run/runner-options.ts';
-import { awaitFacts } from './await-facts.ts';
-import { ABANDONED, type ActionEnd } from './goal.ts';
+import type { ActionEnd } from './goal.ts';
+import { polling } from './settle.ts';
 import { healthStatus } from './unit-status.ts';
+import type { Verifier } from './verifier.ts';
 
 /** With these risks, the operator has accepted that the service may stop working altogether. */
 const OUTAGE_RISKS: readonly Risk['kind'][] = [
@@ -77,49 +77,33 @@ const PEER_TIMEOUT_MS = 15_000;
 const MAX_POLLED_PEERS = 6;
 
 /**
- * Resolves with `end` once a peer of each stopped service has answered a new poll, or all are seen to be gone, which
- * `withLostPeer` then reports. A node that has just been lost still looks healthy for several seconds. Never rejects.
+ * Waits until a peer of each stopped service has answered a new poll, or all are seen to be gone, which `withLostPeer`
+ * then reports. A node that has just been lost still looks healthy for several seconds.
  */
-export const confirmPeers = async (
-  options: RunnerOptions,
-  plan: Plan,
-  before: Cluster,
-  end: ActionEnd,
-  signal: AbortSignal,
-): Promise<ActionEnd> => {
-  if (!isGoodOutcome(end.outcome) || !needsPeerAfterwards(plan)) return end;
-  const { clock, cluster } = options;
+export const standInVerifier: Verifier = ({ options, plan, before, end }) => {
+  if (!needsPeerAfterwards(plan)) return undefined;
   const groups = instancesWithStandIns(before, plan)
     .map((instance) => ({ instance, paths: workingPaths(before, instance) }))
     .filter(({ paths }) => paths.length > 0);
-  const unconfirmed = (sinceMs: number) =>
-    groups.filter(({ instance, paths }) => {
-      const hasAnswered = ({ service, node, verdict }: InstanceState): boolean => {
-        const { outcome } = healthStatus(cluster(), service, node, sinceMs);
-        // A peer that was degraded before need not be better now.
-        return outcome === 'succeeded' || (verdict === 'degraded' && outcome !== 'unknown');
-      };
-      return (
-        !paths.some((path) => path.every(hasAnswered)) && !peersOf(before, cluster(), instance).isLastLost
-      );
-    });
   const nodes = new Set(groups.flatMap(({ paths }) => paths.flat().map(({ node }) => node)));
-  const pollNow = (): void => {
-    for (const node of [...nodes].slice(0, MAX_POLLED_PEERS)) options.pollNow(node);
+  return ({ cluster, sinceMs, waitedMs }) => {
+    const hasAnswered = ({ service, node, verdict }: InstanceState): boolean => {
+      const { outcome } = healthStatus(cluster, service, node, sinceMs + 1);
+      // A peer that was degraded before need not be better now.
+      return outcome === 'succeeded' || (verdict === 'degraded' && outcome !== 'unknown');
+    };
+    const unconfirmed = groups.find(
+      ({ instance, paths }) =>
+        !paths.some((path) => path.every(hasAnswered)) && !peersOf(before, cluster, instance).isLastLost,
+    );
+    if (unconfirmed === undefined) return end;
+    if (waitedMs < PEER_TIMEOUT_MS) return polling(options, [...nodes].slice(0, MAX_POLLED_PEERS));
+    return {
+      ...end,
+      outcome: 'unknown',
+      message: `${end.message}, but no other ${unconfirmed.instance.service} has answered since`,
+    };
   };
-  const deadlineMs = clock.activeMs() + PEER_TIMEOUT_MS;
-  const confirmedEnd = await awaitFacts<ActionEnd>(
-    { ...options, signal, pollNow },
-    clock.now(),
-    (sinceMs) => {
-      const [group] = unconfirmed(sinceMs + 1);
-      if (group === undefined) return end;
-      if (clock.activeMs() < deadlineMs) return undefined;
-      const message = `${end.message}, but no other ${group.instance.service} has answered since`;
-      return { ...end, outcome: 'unknown', message };
-    },
-  );
-  return confirmedEnd === 'cancelled' ? ABANDONED : confirmedEnd;
 };
 
 /**

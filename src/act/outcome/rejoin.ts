@@ -3,7 +3,6 @@
  * balancer uses it again. systemd may call a unit active long before that, and a port may be open long before that too.
  */
 
-import { pause } from '../../lib/pause.ts';
 import type { Plan } from '../../model/action.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
@@ -12,17 +11,17 @@ import { changedUnits, changesOfKind } from '../../model/planned-change.ts';
 import { formatAge } from '../../model/text/durations.ts';
 import { plural } from '../../model/text/phrases.ts';
 import { serviceByName, serviceByUnit } from '../../model/topology/graph.ts';
-import { hasUnit } from '../../model/topology/service-units.ts';
 import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
 import type { Service } from '../../model/topology.ts';
 import { isUp } from '../../model/unit-state.ts';
-import type { UnitConnection } from '../../observe/sockets/sockets.ts';
 import { longestExclusion, poolMemberships, rejectingPool } from '../plan/balancers.ts';
-import { commandTimeoutMs, type RunnerOptions } from '../run/runner-options.ts';
-import { ABANDONED, withNotes } from './goal.ts';
-import type { Comparison } from './regression.ts';
+import { commandTimeoutMs } from '../run/runner-options.ts';
+import { withNotes } from './goal.ts';
+import { waiting } from './settle.ts';
+import type { Look, Turn, Verification, Verifier } from './verifier.ts';
 
-const POLL_MS = 1000;
+/** A longer wait is mentioned in the result, ms. */
+const NOTABLE_WAIT_MS = 1000;
 /** Limits the commands that one action causes in a large cluster. */
 const MAX_PEERS = 6;
 
@@ -32,9 +31,6 @@ type Member = {
   readonly service: Service;
   readonly peers: readonly NodeName[];
 };
-
-/** A node that did not answer has no entry. */
-type ConnectionsByNode = ReadonlyMap<NodeName, readonly UnitConnection[]>;
 
 /**
  * Members that elect their leader show their return by their role, and their connections change with it. A primary
@@ -53,66 +49,55 @@ const connectedMembers = (cluster: Cluster, instances: readonly InstanceState[])
     return peers.length === 0 ? [] : { instance, service, peers };
   });
 
-const readConnections = async (
-  options: RunnerOptions,
-  members: readonly Member[],
-  signal: AbortSignal,
-): Promise<ConnectionsByNode> => {
-  const nodes = new Set(members.flatMap(({ instance, peers }) => [instance.node, ...peers]));
-  const entries = [...nodes].map(async (node) => {
-    const connection = options.connections.connection(node);
-    const connections = connection && (await options.listConnections?.(connection, signal));
-    return connections === undefined ? [] : [[node, connections] as const];
-  });
-  return new Map((await Promise.all(entries)).flat());
-};
+/** The number of the service's peers on a node; undefined if it has not been read since `sinceMs`. */
+const peerCountOn = ({ facts }: Cluster, { name }: Service, node: NodeName, sinceMs: number) =>
+  facts.peerCounts.get(node)?.find(({ service, atMs }) => service === name && atMs >= sinceMs);
 
-const isComplete = (connections: ConnectionsByNode, members: readonly Member[]): boolean =>
-  members.every(({ instance, peers }) => [instance.node, ...peers].every((node) => connections.has(node)));
+const nodesOf = ({ instance, peers }: Member): readonly NodeName[] => [instance.node, ...peers];
 
-/** Counts the peers of the service's units on a node. A connection counts only if the service holds both its ends. */
-const countPeers = (connections: ConnectionsByNode, service: Service, node: NodeName): number => {
-  const connectionsOn = (one: NodeName) =>
-    (connections.get(one) ?? []).filter(({ unit }) => hasUnit(service, unit));
-  const unitByEnds = new Map(
-    connectionsOn(node).map(({ unit, local, remote }) => [`${local} ${remote}`, unit]),
+const areAllRead = (cluster: Cluster, members: readonly Member[], sinceMs: number): boolean =>
+  members.every((member) =>
+    nodesOf(member).every((node) => peerCountOn(cluster, member.service, node, sinceMs) !== undefined),
   );
-  const links = [...connections.keys()]
-    .filter((peer) => peer !== node)
-    .flatMap((peer) =>
-      connectionsOn(peer).flatMap(({ local, remote }) => {
-        const unit = unitByEnds.get(`${remote} ${local}`);
-        return unit === undefined ? [] : `${unit} ${peer}`;
-      }),
-    );
-  return new Set(links).size;
-};
+
+const readPeers = (
+  { options, signal }: Pick<Verification, 'options' | 'signal'>,
+  members: readonly Member[],
+) =>
+  members.length === 0
+    ? undefined
+    : options.readPeers?.(
+        members.map(({ service }) => service),
+        members.flatMap(nodesOf),
+        signal,
+      );
 
 /**
- * Returns how many peers the member must have again. A leader may have more than its followers, and come back as a
- * follower, so the least connected member sets the number.
+ * Returns how many peers the member must have again. A primary that has kept its role needs all its replicas. Another
+ * leader may come back as a follower, which has fewer, so the least connected member sets the number.
  */
-const requiredPeerCount = (before: ConnectionsByNode, { instance, service, peers }: Member): number =>
-  Math.min(
-    countPeers(before, service, instance.node),
-    ...peers.map((peer) => countPeers(before, service, peer)).filter((count) => count > 0),
-  );
-
-/** A primary that has kept its role needs all its replicas again. */
-const isStillLeader = (cluster: Cluster, { instance }: Member): boolean =>
-  instance.memberRole === 'leader' && cluster.instances.get(instance.id)?.memberRole === 'leader';
-
-const missingPeersText = (
+const requiredPeerCount = (
+  { baseline }: Turn,
   cluster: Cluster,
-  before: ConnectionsByNode,
-  current: ConnectionsByNode,
-  member: Member,
-): string | [] => {
+  { instance, service, peers }: Member,
+): number => {
+  const countOn = (node: NodeName): number =>
+    peerCountOn(baseline.cluster, service, node, baseline.beganMs)?.count ?? 0;
+  const isStillLeader =
+    instance.memberRole === 'leader' && cluster.instances.get(instance.id)?.memberRole === 'leader';
+  return Math.min(
+    countOn(instance.node),
+    ...(isStillLeader ? [] : peers.map(countOn).filter((count) => count > 0)),
+  );
+};
+
+const missingPeersText = (turn: Turn, { cluster, sinceMs, nowMs }: Look, member: Member): string | [] => {
   const { instance, service } = member;
-  const required = isStillLeader(cluster, member)
-    ? countPeers(before, service, instance.node)
-    : requiredPeerCount(before, member);
-  const count = countPeers(current, service, instance.node);
+  const required = requiredPeerCount(turn, cluster, member);
+  const { count, atMs = 0 } = peerCountOn(cluster, service, instance.node, sinceMs) ?? {};
+  // After the clock was set back, the count from before the command seems to come from the future.
+  if (count === undefined || atMs > nowMs)
+    return `the peer connections of ${service.name} have not been read yet`;
   return count < required
     ? `${service.name} has ${count} of its ${plural(required, 'peer connection')} back`
     : [];
@@ -127,71 +112,71 @@ const rejectionText = (cluster: Cluster, { id, node }: InstanceState): string | 
   return pool === undefined ? [] : `${pool} does not use ${node} yet`;
 };
 
-/**
- * Notes, before a command, how the instances that it restarts are connected. Resolves with the function that waits for
- * the same afterwards; undefined if there is nothing to wait for. Never rejects.
- */
-export const beginRejoinCheck = async (
-  options: RunnerOptions,
-  plan: Plan,
-  signal: AbortSignal,
-): Promise<Comparison | undefined> => {
-  const { cluster, clock } = options;
-  const restarts = changesOfKind(plan.changes, 'restart').filter(({ staysDown }) => staysDown === undefined);
-  const instances = instancesWithUnits(cluster(), plan.target.node, changedUnits(restarts));
-  // A reload may end open requests, which nginx counts as failures.
-  const reloads = changesOfKind(plan.changes, 'reload').filter(
-    ({ unit }) => !serviceByUnit(cluster().topology, unit)?.keepsOldConfiguration,
+const restartedInstances = (cluster: Cluster, { target, changes }: Plan): readonly InstanceState[] => {
+  const restarts = changesOfKind(changes, 'restart').filter(({ staysDown }) => staysDown === undefined);
+  return instancesWithUnits(cluster, target.node, changedUnits(restarts));
+};
+
+/** The instances whose reload may end open requests, which nginx counts as failures. */
+const reloadedInstances = (cluster: Cluster, { target, changes }: Plan): readonly InstanceState[] => {
+  const reloads = changesOfKind(changes, 'reload').filter(
+    ({ unit }) => !serviceByUnit(cluster.topology, unit)?.keepsOldConfiguration,
   );
-  const reloaded = instancesWithUnits(cluster(), plan.target.node, changedUnits(reloads));
-  const exclusion = longestExclusion(cluster(), [...instances, ...reloaded]);
+  return instancesWithUnits(cluster, target.node, changedUnits(reloads));
+};
+
+/** Reads, before a command, how the instances that it restarts are connected. A failed reading is repeated once. */
+export const readPeersBefore = async (
+  request: Pick<Verification, 'options' | 'plan' | 'signal'>,
+  beganMs: number,
+): Promise<void> => {
+  const { cluster } = request.options;
+  const members = connectedMembers(cluster(), restartedInstances(cluster(), request.plan));
+  await readPeers(request, members);
+  if (!areAllRead(cluster(), members, beganMs)) await readPeers(request, members);
+};
+
+/** Waits until the restarted instances are connected and in use as they were before. */
+export const rejoinVerifier: Verifier = (turn) => {
+  const { options, plan, end, startMs } = turn;
+  const { cluster: before, beganMs } = turn.baseline;
+  const instances = restartedInstances(before, plan);
+  const exclusion = longestExclusion(before, [...instances, ...reloadedInstances(before, plan)]);
   if (instances.length === 0 && exclusion === undefined) return undefined;
   const acceptedInstances = instances.filter(
-    (one) => isUp(one.unit) && rejectingPool(cluster(), one) === undefined,
+    (one) => isUp(one.unit) && rejectingPool(before, one) === undefined,
   );
-  const isBalanced = instances.some((one) => poolMemberships(cluster(), one).length > 0);
-  const beganMs = clock.now();
-  const candidates = connectedMembers(cluster(), instances);
-  const firstReading = await readConnections(options, candidates, signal);
-  const before = isComplete(firstReading, candidates)
-    ? firstReading
-    : await readConnections(options, candidates, signal);
-  const members = candidates.filter((member) => requiredPeerCount(before, member) > 0);
-  const isUnread = options.listConnections !== undefined && !isComplete(before, candidates);
-  const gap = isUnread ? ['its peer connections could not be compared'] : [];
+  const candidates = connectedMembers(before, instances);
+  const members = candidates.filter((member) => requiredPeerCount(turn, before, member) > 0);
+  const isUnread = options.readPeers !== undefined && !areAllRead(before, candidates, beganMs);
   const timeoutMs = commandTimeoutMs(options, plan) + (exclusion?.ms ?? 0);
+  // A request may have failed until the moment at which the instance was first seen healthy.
+  const healthyForMs = Math.max(0, startMs - (end.servesSinceMs ?? Infinity));
+  const mayBeNoticed =
+    instances.some((one) => poolMemberships(before, one).length > 0) &&
+    (end.servesSinceMs ?? Infinity) - beganMs > UNNOTICED_MS;
 
-  return async (success, onProgress) => {
-    const startedAtMs = clock.activeMs();
-    // A request may have failed until the moment at which the instance was first seen healthy.
-    const healthyForMs = Math.max(0, clock.now() - (success.servesSinceMs ?? Infinity));
-    const exclusionText = (waitedMs: number): string | [] =>
-      exclusion !== undefined && healthyForMs + waitedMs < exclusion.ms
-        ? `${exclusion.pool} may leave it out until its fail_timeout has passed`
-        : [];
-    while (!signal.aborted) {
-      const current = await readConnections(options, members, signal);
-      const waitedMs = clock.activeMs() - startedAtMs;
-      const [missing] = [
-        ...members.flatMap((member) => missingPeersText(cluster(), before, current, member)),
-        ...acceptedInstances.flatMap((instance) => rejectionText(cluster(), instance)),
-        exclusionText(waitedMs),
-      ].flat();
-      if (missing === undefined) {
-        const delay = waitedMs < POLL_MS ? [] : [`it was back in service ${formatAge(waitedMs)} later`];
-        const wasOutMs = (success.servesSinceMs ?? Infinity) - beganMs;
-        const mayHaveJustRejoined = delay.length > 0 || (isBalanced && wasOutMs > UNNOTICED_MS);
-        const servesSinceMs = mayHaveJustRejoined ? clock.now() : success.servesSinceMs;
-        return withNotes({ ...success, servesSinceMs }, ...delay, ...gap);
-      }
-      if (waitedMs >= timeoutMs)
-        return {
-          outcome: 'not-healthy',
-          message: `running, but not back in service within ${formatAge(timeoutMs)}: ${missing}`,
-        };
-      onProgress(`running, but ${missing}`);
-      await pause(POLL_MS, signal);
-    }
-    return ABANDONED;
+  return (look) => {
+    const { cluster, waitedMs, nowMs } = look;
+    const [missing] = [
+      ...members.flatMap((member) => missingPeersText(turn, look, member)),
+      ...acceptedInstances.flatMap((instance) => rejectionText(cluster, instance)),
+      ...(exclusion && healthyForMs + waitedMs < exclusion.ms
+        ? [`${exclusion.pool} may leave it out until its fail_timeout has passed`]
+        : []),
+    ];
+    if (missing !== undefined)
+      return waitedMs < timeoutMs
+        ? waiting({ progress: `running, but ${missing}`, refresh: () => readPeers(turn, members) })
+        : {
+            outcome: 'not-healthy',
+            message: `running, but not back in service within ${formatAge(timeoutMs)}: ${missing}`,
+          };
+    const hasWaited = waitedMs >= NOTABLE_WAIT_MS;
+    return withNotes(
+      { ...end, servesSinceMs: hasWaited || mayBeNoticed ? nowMs : end.servesSinceMs },
+      ...(hasWaited ? [`it was back in service ${formatAge(waitedMs)} later`] : []),
+      ...(isUnread ? ['its peer connections could not be compared'] : []),
+    );
   };
 };

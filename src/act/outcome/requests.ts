@@ -11,27 +11,24 @@ import {
   OUTAGE_SHARE,
   servicesWithFailures,
 } from '../../diagnose/signals/requests.ts';
-import { pause } from '../../lib/pause.ts';
 import type { Plan } from '../../model/action.ts';
-import { isGoodOutcome } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { isSshUp, membersOf } from '../../model/lookup.ts';
 import { changedUnits } from '../../model/planned-change.ts';
+import { formatAge } from '../../model/text/durations.ts';
 import { allDependencies } from '../../model/topology/graph.ts';
 import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
 import type { ServiceName } from '../../model/topology.ts';
-import type { RunnerOptions } from '../run/runner-options.ts';
-import { ABANDONED, type ActionEnd } from './goal.ts';
+import { type Waiting, waiting } from './settle.ts';
+import { hasWeakChecks } from './unit-status.ts';
+import { type Look, type Turn, type Verifier, worsened } from './verifier.ts';
 
 /** The longest wait for the access logs after a change, ms. */
 const REQUESTS_WAIT_MS = 30_000;
-const POLL_MS = 50;
 
 /** The requests of this long after a change show its result, ms. */
 export const REQUESTS_WINDOW_MS = INTERVAL_MS / 2;
-
-export type RequestOptions = Pick<RunnerOptions, 'cluster' | 'clock' | 'readRequests'>;
 
 /** The failing or slow requests of each service that has some. */
 export type RequestFailuresByService = ReadonlyMap<ServiceName, FailingRequests>;
@@ -101,59 +98,41 @@ export const nodesAwaitingRequests = (cluster: Cluster, sinceMs: number): Readon
 export const awaitsRequests = (cluster: Cluster, sinceMs: number, waitsSinceMs = sinceMs): boolean =>
   cluster.atMs - waitsSinceMs < REQUESTS_WAIT_MS && nodesAwaitingRequests(cluster, sinceMs).size > 0;
 
-/**
- * Waits until the access logs show how requests fare after a change that ended at `endedMs`, or until `isDecided`.
- * Never rejects.
- */
-export const awaitAccessLogs = async (
-  { cluster, clock, readRequests }: RequestOptions,
+/** The wait for access logs that do not show yet how requests fare after `endedMs`; undefined if they do. */
+export const accessLogWait = (
+  { options }: Pick<Turn, 'options'>,
+  { cluster, sinceMs, waitedMs, nowMs }: Look,
   endedMs: number,
-  signal: AbortSignal,
-  onProgress: (message: string) => void,
-  isDecided = (): boolean => false,
-): Promise<void> => {
-  const untilMs = clock.activeMs() + REQUESTS_WAIT_MS;
-  const waitsSinceMs = clock.now();
-  const isWaiting = (): boolean =>
-    awaitsRequests(cluster(), endedMs, waitsSinceMs) &&
-    clock.activeMs() < untilMs &&
-    !signal.aborted &&
-    !isDecided();
-  if (!isWaiting()) return;
-  onProgress('healthy, waiting for the access logs to show the result');
-  const elapsedMs = Math.max(0, clock.now() - endedMs);
-  await pause(Math.max(0, REQUESTS_WINDOW_MS - elapsedMs), signal);
-  // One reading does not show whether a few failures are over, and the next scheduled one may be ten seconds away.
-  while (isWaiting()) {
-    void readRequests?.(endedMs);
-    for (let waitedMs = 0; waitedMs < REQUESTS_WINDOW_MS && isWaiting(); waitedMs += POLL_MS)
-      await pause(POLL_MS, signal);
-  }
+): Waiting | undefined => {
+  if (waitedMs >= REQUESTS_WAIT_MS || !awaitsRequests(cluster, endedMs, sinceMs)) return undefined;
+  return waiting({
+    progress: 'healthy, waiting for the access logs to show the result',
+    // One reading does not show whether a few failures are over, and the next scheduled one may be ten seconds away.
+    refresh: nowMs - endedMs < REQUESTS_WINDOW_MS ? undefined : () => void options.readRequests?.(endedMs),
+    refreshMs: REQUESTS_WINDOW_MS,
+  });
 };
 
 /**
- * Notes which requests fail before an action. The returned function waits for the requests after its success, and adds
- * what they show to the result. Failures that existed before may have another cause, so they do not fail the action.
- * `pastTense` begins the message of a failure, as in "restarted".
+ * Waits for the requests after an action, and adds what they show to its result. Failures that existed before may have
+ * another cause, so they do not fail the action.
  */
-export const createRequestVerifier = (options: RequestOptions, pastTense: string, signal: AbortSignal) => {
-  const { cluster, clock } = options;
-  const before = requestFailuresByService(cluster());
-  return async (end: ActionEnd, onProgress: (message: string) => void): Promise<ActionEnd> => {
-    if (!isGoodOutcome(end.outcome)) return end;
-    const endedMs = end.servesSinceMs ?? clock.now();
+export const requestVerifier: Verifier = (turn) => {
+  const { plan, end, startMs } = turn;
+  const before = requestFailuresByService(turn.before);
+  const endedMs = end.servesSinceMs ?? startMs;
+  return (look) => {
+    const { cluster } = look;
     // Users pay for each further second, so failures that have outlasted two readings end the wait.
-    const keepsFailing = (): boolean =>
-      worsenedRequestsText(cluster(), before, endedMs + 2 * INTERVAL_MS) !== undefined;
-    await awaitAccessLogs(options, endedMs, signal, onProgress, keepsFailing);
-    if (signal.aborted) return ABANDONED;
+    const keepsFailing = worsenedRequestsText(cluster, before, endedMs + 2 * INTERVAL_MS) !== undefined;
+    const wait = keepsFailing ? undefined : accessLogWait(turn, look, endedMs);
+    if (wait !== undefined) return wait;
     // The first reading after the action may still count requests that failed during it.
-    const newFailures = worsenedRequestsText(cluster(), before, endedMs + INTERVAL_MS);
-    if (newFailures !== undefined)
-      return { outcome: 'not-healthy', message: `${pastTense}, but ${newFailures}`, isAboutRequests: true };
+    const newFailures = worsenedRequestsText(cluster, before, endedMs + INTERVAL_MS);
+    if (newFailures !== undefined) return { ...worsened(plan, newFailures), isAboutRequests: true };
     if (before.size === 0) return { ...end, servesSinceMs: endedMs };
-    const failures = worsenedRequestsText(cluster());
-    const isSilent = silentServices(cluster()).some((service) => before.has(service));
+    const failures = worsenedRequestsText(cluster);
+    const isSilent = silentServices(cluster).some((service) => before.has(service));
     const recoveryText = isSilent ? 'but no request has been logged since' : 'requests no longer fail';
     return {
       ...end,
@@ -162,3 +141,43 @@ export const createRequestVerifier = (options: RequestOptions, pastTense: string
     };
   };
 };
+
+/** Poolers and load balancers get this long to notice that the service is back, ms. */
+const RECOVERY_MS = 30_000;
+/** A failure is dated only by the interval of the log in which it was counted. */
+const RECENT_MS = 2 * INTERVAL_MS;
+
+/**
+ * Describes the requests that have failed a moment ago, and may have needed the plan's service. The callers of a stopped
+ * service are often unknown, so all requests count unless its checks prove that it works.
+ */
+const ongoingFailuresText = (cluster: Cluster, plan: Plan): string | undefined => {
+  if (!hasOwnFailingRequests(cluster, plan) && !hasWeakChecks(cluster, plan)) return undefined;
+  const failing = failingRequests(cluster).find(
+    ({ hasStopped, failures }) =>
+      !hasStopped && failures.some(({ lastMs }) => cluster.atMs - lastMs < RECENT_MS),
+  );
+  return failing && failingRequestsText(failing, cluster);
+};
+
+/**
+ * Waits until no request fails after the start of a stopped service, whose checks may pass although its callers cannot
+ * use it. If failures go on, the result is `unverified`, because a second fault may explain them.
+ */
+export const outageEndVerifier: Verifier =
+  ({ options, plan, end }) =>
+  ({ cluster, waitedMs, nowMs }) => {
+    const failures = end.outcome === 'succeeded' ? ongoingFailuresText(cluster, plan) : undefined;
+    if (failures === undefined) return end;
+    if (waitedMs >= RECOVERY_MS)
+      return {
+        ...end,
+        outcome: 'unverified',
+        message: `it runs, but ${formatAge(RECOVERY_MS)} later, still ${failures}`,
+      };
+    return waiting({
+      progress: 'running, waiting for the requests to succeed again',
+      refresh: () => void options.readRequests?.(nowMs - REQUESTS_WINDOW_MS),
+      refreshMs: REQUESTS_WINDOW_MS,
+    });
+  };

@@ -3,19 +3,14 @@
  * result of the command was lost, for example with the ssh connection, the units must also show that it ran.
  */
 
-import { reportsFailure } from '../../logs/error-line.ts';
-import { messageOf } from '../../logs/message.ts';
-import { recordsOf } from '../../logs/records.ts';
 import type { ActionOutcome } from '../../model/action.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import { verbs } from '../../model/actions/verbs.ts';
-import { withInvocations } from '../../model/invocations.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import { formatAge } from '../../model/text/durations.ts';
 import { sentenceList } from '../../model/text/phrases.ts';
 import type { UnitName } from '../../model/topology.ts';
-import { hasJob, isDownForGood } from '../../model/unit-state.ts';
-import { awaitFacts, IDLE } from './await-facts.ts';
+import { isDownForGood } from '../../model/unit-state.ts';
 import {
   ABANDONED,
   type ActionEnd,
@@ -26,19 +21,19 @@ import {
   type UnitStatus,
 } from './goal.ts';
 import { GOALS } from './goals.ts';
+import { type Moment, polling, settle, type Waiting, waiting } from './settle.ts';
 import { isNewRun, readableUnitIn, runState } from './unit-status.ts';
+import type { Verification } from './verifier.ts';
 
-export type TrackedAction = SentAction & {
-  /** Monotonic time at which the command was sent, ms. */
-  readonly sentAtMs: number;
-  /** Only polls from this wall time on count as evidence, ms. */
-  readonly sinceMs: number;
-  readonly signal: AbortSignal;
-  /** Reports progress. `stage` stays the same while only a counter in `message` changes. */
-  readonly onProgress: (message: string, stage: string) => void;
-  /** Reports the InvocationIDs of the runs that the action has started so far, by unit. */
-  readonly onRuns: (runs: ReadonlyMap<UnitName, string>) => void;
-};
+export type TrackedAction = SentAction &
+  Pick<Verification, 'signal' | 'onProgress'> & {
+    /** Monotonic time at which the command was sent, ms. */
+    readonly sentAtMs: number;
+    /** Only polls from this wall time on count as evidence, ms. */
+    readonly sinceMs: number;
+    /** Reports the InvocationIDs of the runs that the action has started so far, by unit. */
+    readonly onRuns: (runs: ReadonlyMap<UnitName, string>) => void;
+  };
 
 type NamedStatus = UnitStatus & { readonly name: UnitName };
 
@@ -83,7 +78,7 @@ type SuccessStreak = {
 type GoalWatch = {
   readonly action: TrackedAction;
   readonly goal: Goal;
-  /** When the timeout began, on the clock that pauses while this process is suspended, ms. */
+  /** How long the wait had lasted when the timeout began, ms. */
   timeoutFromMs: number;
   /** The exit code or a change of the units shows that the command ran. */
   hasCommandRun: boolean;
@@ -101,12 +96,7 @@ type GoalSample = {
   readonly polledAtMs: number;
 };
 
-/** A result or a further goal ends the wait. Undefined continues it with extra polls, and `IDLE` without them. */
-type Decision = ActionEnd | Goal | typeof IDLE | undefined;
-
 const isUnsuccessful = ({ outcome }: UnitStatus): boolean => outcome !== 'succeeded';
-
-const suspendsTimeout = (status: UnitStatus): boolean => status.suspendsTimeout === true;
 
 const reportNewRuns = (
   { plan, snapshotBefore, onRuns }: TrackedAction,
@@ -179,58 +169,60 @@ const stableResult = ({ action, goal }: GoalWatch, streak: SuccessStreak, sample
 const lostResultText = ({ exitCode, why }: LostResult): string =>
   exitCode ? why : `connection lost (${why})`;
 
-/** Reports a text such as "1 of 3 done; iam: queued by systemd". */
-const reportProgress = ({ action, goal }: GoalWatch, statuses: readonly NamedStatus[]): void => {
+/** A text such as "1 of 3 done; iam: queued by systemd", and its stage. */
+const progressOf = ({ action, goal }: GoalWatch, statuses: readonly NamedStatus[]) => {
   const doneCount = statuses.filter(({ isFinal }) => isFinal).length;
   const firstPending = statuses.find(({ isFinal }) => !isFinal);
   const parts: string[] = [];
   if (action.lostResult !== undefined) parts.push(`${lostResultText(action.lostResult)}, checking`);
   if (statuses.length > 1) parts.push(`${doneCount} of ${statuses.length} done`);
   if (firstPending !== undefined) parts.push(statusText(goal, [firstPending]));
-  action.onProgress(parts.join('; '), `${firstPending?.name} ${firstPending?.stage ?? firstPending?.detail}`);
+  return {
+    progress: parts.join('; '),
+    stage: `${firstPending?.name} ${firstPending?.stage ?? firstPending?.detail}`,
+  };
 };
 
-/** Decides whether the wait is over, and reports the progress if it is not. */
-const decide = (watch: GoalWatch, sample: GoalSample): Decision => {
-  const { action, goal, streak } = watch;
+/** Looks at the units once, and decides whether the wait is over. */
+const lookAtGoal = (watch: GoalWatch, { sinceMs, waitedMs }: Moment): ActionEnd | Goal | Waiting => {
+  const { action, goal } = watch;
+  const sample = takeSample(watch, sinceMs);
   const { statuses } = sample;
-  const hasTimedOut = action.options.clock.activeMs() - watch.timeoutFromMs >= timeLimitMs(watch, statuses);
+  const streak = nextStreak(watch, sample);
+  watch.streak = streak;
+  const isWorking = statuses.some(({ suspendsTimeout }) => suspendsTimeout);
+  if (isWorking) watch.timeoutFromMs = waitedMs;
+  const hasTimedOut = waitedMs - watch.timeoutFromMs >= timeLimitMs(watch, statuses);
+  const { node } = action.plan.target;
 
   if (streak !== undefined && goal.stableMs !== undefined) {
     const hasLasted = sample.nowMs - streak.fromMs >= goal.stableMs;
-    const isConfirmedByNewPoll = sample.polledAtMs > streak.polledAtMs;
-    if (hasLasted && isConfirmedByNewPoll) return stableResult(watch, streak, sample);
+    if (hasLasted && sample.polledAtMs > streak.polledAtMs) return stableResult(watch, streak, sample);
     if (hasTimedOut) return missedGoal(goal, []);
-    action.onProgress('healthy, checking that it stays healthy', 'stable');
-    // The confirming poll is requested, because the next regular one may be far off.
-    return hasLasted ? undefined : IDLE;
+    const progress = { progress: 'healthy, checking that it stays healthy', stage: 'stable' };
+    // A new poll must confirm the success, and the next regular one may be far off.
+    return hasLasted ? polling(action.options, [node], progress) : waiting(progress);
   }
 
   // A service that still looks healthy after a lost command may be about to restart.
   const awaitsEvidence = !watch.hasCommandRun && goal.stableMs !== undefined;
   const isSettled = statuses.every(({ isFinal }) => isFinal) && !awaitsEvidence;
   if (hasTimedOut || isSettled) return finalResult(watch, sample);
-  reportProgress(watch, statuses);
-  return statuses.some(suspendsTimeout) ? IDLE : undefined;
+  const progress = progressOf(watch, statuses);
+  return isWorking ? waiting(progress) : polling(action.options, [node], progress);
 };
 
 /** Resolves with the result of the action, or with the goal that follows this one. */
 export const awaitGoal = async (action: TrackedAction, goal: Goal): Promise<ActionEnd | Goal> => {
-  const { options, plan, lostResult, signal } = action;
-  const watch: GoalWatch = {
-    action,
-    goal,
-    timeoutFromMs: options.clock.activeMs(),
-    // A reboot is expected to close the connection, and its goal requires a new boot id as evidence.
-    hasCommandRun: lostResult === undefined || plan.customCommand?.reboots === true,
-  };
-  const source = { ...options, signal, pollNow: () => options.pollNow(plan.target.node) };
-  const end = await awaitFacts<ActionEnd | Goal>(source, action.sinceMs, (sinceMs) => {
-    const sample = takeSample(watch, sinceMs);
-    watch.streak = nextStreak(watch, sample);
-    if (sample.statuses.some(suspendsTimeout)) watch.timeoutFromMs = options.clock.activeMs();
-    return decide(watch, sample);
-  });
+  const { options, plan, lostResult, signal, onProgress } = action;
+  // A reboot is expected to close the connection, and its goal requires a new boot id as evidence.
+  const hasCommandRun = lostResult === undefined || plan.customCommand?.reboots === true;
+  const watch: GoalWatch = { action, goal, timeoutFromMs: 0, hasCommandRun };
+  const end = await settle(
+    { ...options, signal, onProgress },
+    (moment) => lookAtGoal(watch, moment),
+    action.sinceMs,
+  );
   return end === 'cancelled' ? ABANDONED : end;
 };
 
@@ -250,32 +242,6 @@ const stillStoppedText = ({ options, plan, sinceMs }: TrackedAction): string => 
   return stoppedUnits.length === 0 ? '' : `; still stopped: ${sentenceList(stoppedUnits.map(unitLabel))}`;
 };
 
-/**
- * Resolves with the last log message of the job that the action ran, if that is an error; otherwise with undefined. A
- * wrapper script may exit with 0 although its work has failed.
- */
-const errorAtExit = async ({
-  options,
-  plan,
-  snapshotBefore,
-  signal,
-}: TrackedAction): Promise<string | undefined> => {
-  const unit = readableUnitIn(options.cluster().facts.units.get(plan.target.node), plan.unit);
-  const connection = options.connections.connection(plan.target.node);
-  const hasRun =
-    unit !== undefined &&
-    (unit.type === 'oneshot' || plan.isJob) &&
-    isNewRun(unit, readableUnitIn(snapshotBefore, plan.unit));
-  if (!hasRun || hasJob(unit) || connection === undefined) return undefined;
-  // The journal is queried, because the live feed of log lines may lag.
-  const log = await options.inspect?.(connection, [unit.id ?? unit.unit], { signal });
-  const lines = withInvocations(log?.lines?.toReversed() ?? []);
-  const lastRecord = recordsOf(lines).findLast(
-    ({ from, invocation }) => from === 'unit' && invocation === unit.invocation,
-  );
-  return lastRecord !== undefined && reportsFailure(lastRecord) ? messageOf(lastRecord.text) : undefined;
-};
-
 /** Resolves with the verified result of the action, or as `cancelled` when the signal aborts. Never rejects. */
 export const trackAction = async (action: TrackedAction): Promise<ActionEnd> => {
   const { plan, lostResult } = action;
@@ -289,9 +255,6 @@ export const trackAction = async (action: TrackedAction): Promise<ActionEnd> => 
   // Only a result has an `outcome`. Anything else is a further goal to wait for.
   while (!('outcome' in end)) end = await awaitGoal(action, end);
   if (end.outcome === 'cancelled' || end.outcome === 'unknown') return end;
-  const error = end.outcome === 'succeeded' ? await errorAtExit(action) : undefined;
-  if (error !== undefined)
-    return { outcome: 'unverified', message: `exited with 0, but its last log line is an error: ${error}` };
   if (lostResult === undefined || end.outcome !== 'succeeded' || plan.customCommand)
     return { ...end, message: `${end.message}${stillStoppedText(action)}` };
   const problem = lostResult.exitCode

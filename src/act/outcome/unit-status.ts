@@ -4,7 +4,7 @@
  */
 
 import { failedRequirementObstacle } from '../../diagnose/follow-ups/requirements.ts';
-import { remainingSplitText, verdictIgnoringSplit } from '../../diagnose/health/split.ts';
+import { remainingSplitText } from '../../diagnose/health/split.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
 import { resultText } from '../../diagnose/reasons/unit-end.ts';
 import { skipReasonText } from '../../diagnose/steps/start-warnings.ts';
@@ -12,8 +12,9 @@ import { isCausedByPeer } from '../../facts/health-response.ts';
 import type { Plan } from '../../model/action.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import { isCheckedByDocker } from '../../model/containers.ts';
+import { ownCondition } from '../../model/health-conditions.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import { instanceAt, membersOf, passesChecks } from '../../model/lookup.ts';
+import { instanceAt, membersOf } from '../../model/lookup.ts';
 import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
 import { listNodes } from '../../model/text/name-lists.ts';
 import { isPortOnly, isSystemOrJob, serviceByName, stepByName } from '../../model/topology/graph.ts';
@@ -121,8 +122,8 @@ export const healthStatus = (
   const { verdict, reason } = instance;
   const outcome = verdict === 'unknown' ? 'unknown' : 'not-healthy';
   // Failing requests may have another cause than the action, so they do not count here.
-  // `createRequestVerifier` compares them with those before the action.
-  if (verdictIgnoringSplit(instance) !== 'ok' && !passesChecks(instance)) {
+  // `requestVerifier` compares them with those before the action.
+  if (ownCondition(instance).verdict !== 'ok') {
     const detail = [verdict, reasonText(reason), stoppedMembersText(cluster, instance)]
       .filter(Boolean)
       .join(', ');

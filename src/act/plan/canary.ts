@@ -6,7 +6,8 @@
 import { drainsInFrontOf } from '../../diagnose/health/drains.ts';
 import type { Plan } from '../../model/action.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
-import { membersOf, passesChecks } from '../../model/lookup.ts';
+import { passesChecks } from '../../model/health-conditions.ts';
+import { membersOf } from '../../model/lookup.ts';
 import { changedUnits, changesOfKind } from '../../model/planned-change.ts';
 import { serviceByName } from '../../model/topology/graph.ts';
 import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';

@@ -13,8 +13,9 @@ import type { ActionTarget, Plan } from '../../model/action.ts';
 import { fieldsOf } from '../../model/checks/kinds.ts';
 import type { CheckFacts, Cluster, InstanceState, QuorumState } from '../../model/cluster.ts';
 import { type Finding, stepSubject, subjectName } from '../../model/finding.ts';
+import { passesChecks } from '../../model/health-conditions.ts';
 import { type InstanceId, instanceId, type NodeName } from '../../model/inventory.ts';
-import { instancesOfTarget, isSshUp, membersOf, passesChecks } from '../../model/lookup.ts';
+import { instancesOfTarget, isSshUp, membersOf } from '../../model/lookup.ts';
 import { interruptedUnits } from '../../model/planned-change.ts';
 import { sentenceList } from '../../model/text/phrases.ts';
 import { serviceByName } from '../../model/topology/graph.ts';
@@ -322,10 +323,7 @@ export const unrepairedObjection = (
     );
   const faultyInstance = finished
     .flatMap((target) => instancesOfTarget(cluster, target))
-    .find(
-      (instance) =>
-        (instance.degradedBy === 'fault' || rejectingPool(cluster, instance)) && isNeeded(instance),
-    );
+    .find((instance) => (instance.conditions.work || rejectingPool(cluster, instance)) && isNeeded(instance));
   if (faultyInstance === undefined || due.every(({ confirmationText }) => confirmationText !== undefined))
     return undefined;
   const pool = rejectingPool(cluster, faultyInstance);

@@ -11,10 +11,10 @@ import type { Cluster } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { Rollout, RolloutStep } from '../../model/rollout.ts';
 import { formatAge } from '../../model/text/durations.ts';
-import { awaitFacts, IDLE } from '../outcome/await-facts.ts';
 import { endOfRunText, type Run, runsOf } from '../outcome/last-look.ts';
 import { requestCostText } from '../outcome/request-cost.ts';
 import { awaitsRequests } from '../outcome/requests.ts';
+import { type Moment, settle, type Waiting, waiting } from '../outcome/settle.ts';
 import { isCanaryBatch } from '../plan/canary.ts';
 import { stopsNoRunningUnit } from '../plan/conflicts.ts';
 import { RECOVERING, stepLabel } from '../plan/rollout-text.ts';
@@ -44,11 +44,11 @@ export type SchedulerOptions = Pick<RunnerOptions, 'cluster' | 'subscribe' | 'po
 
 type Ending = Pick<Rollout, 'state' | 'message'>;
 
-/** A step to start, or the rollout's end. Undefined keeps waiting with extra polls, and `IDLE` without them. */
-type Decision = Plan | Ending | typeof IDLE | undefined;
+/** A step to start, or the rollout's end. Undefined keeps waiting with extra polls, and `Waiting` without them. */
+type Decision = Plan | Ending | Waiting | undefined;
 
-/** The times from which the timeouts of one wait count, on the clock that pauses while this process is suspended. */
-type WaitTimes = { readonly startedAtMs: number; lastRecoveryAtMs: number; gateClosedAtMs?: number };
+/** How long one wait had lasted at the last sign of a recovery, and when the gate was first closed, ms. */
+type WaitTimes = { lastRecoveryAtMs: number; gateClosedAtMs?: number };
 
 const isEnding = (decision: Plan | Ending): decision is Ending => 'state' in decision;
 const isWaiting = ({ state }: RolloutStep): boolean => state === 'waiting';
@@ -61,12 +61,12 @@ const isStepOf = (step: { readonly plan: Plan }, { target }: Plan): boolean =>
  * so the order is worked out again between two batches.
  */
 const waitingSteps = (cluster: Cluster, { plan, steps }: Rollout): readonly RolloutStep[] => {
-  const waiting = steps.filter(isWaiting);
+  const unstarted = steps.filter(isWaiting);
   if (plan.verb === 'fix')
-    return plan.steps.flatMap((plannedStep) => waiting.filter((step) => isStepOf(step, plannedStep.plan)));
-  const isWithinBatch = steps.some(isRunning) || (steps.length - waiting.length) % plan.batch !== 0;
-  if (isWithinBatch) return waiting;
-  const withRoles = waiting.map((step) => ({ ...step, role: roleOf(cluster, step.plan) }));
+    return plan.steps.flatMap((plannedStep) => unstarted.filter((step) => isStepOf(step, plannedStep.plan)));
+  const isWithinBatch = steps.some(isRunning) || (steps.length - unstarted.length) % plan.batch !== 0;
+  if (isWithinBatch) return unstarted;
+  const withRoles = unstarted.map((step) => ({ ...step, role: roleOf(cluster, step.plan) }));
   return plan.gated ? inRolloutOrder(cluster, withRoles, (step) => step.plan) : withRoles;
 };
 
@@ -78,15 +78,15 @@ const dueSteps = (
 ): readonly Plan[] => {
   const { plan, steps } = rollout;
   const running = steps.filter(isRunning);
-  const waiting = waitingSteps(cluster, rollout);
+  const unstarted = waitingSteps(cluster, rollout);
   if (plan.verb === 'fix') {
-    const fixStep = dueFixStep(cluster, waiting, running, mayAwaitLaterStep);
+    const fixStep = dueFixStep(cluster, unstarted, running, mayAwaitLaterStep);
     return fixStep === undefined ? [] : [fixStep];
   }
   const batchSize = plan.gated ? plan.batch : steps.length;
-  const startedInBatch = (steps.length - waiting.length) % batchSize;
+  const startedInBatch = (steps.length - unstarted.length) % batchSize;
   if (startedInBatch === 0 && running.length > 0) return [];
-  return waiting
+  return unstarted
     .slice(0, batchSize - startedInBatch)
     .map((step) => step.plan)
     .filter(({ target }) => running.every((step) => step.plan.target.node !== target.node));
@@ -178,15 +178,15 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
   /** Marks the step as running, and moves it ahead of the waiting ones. Returns its number, counted from 1. */
   const markRunning = (step: Plan, cluster: Cluster): number => {
     const startedSteps = rollout.steps.filter((other) => !isWaiting(other));
-    const waiting = waitingSteps(cluster, rollout);
-    const index = waiting.findIndex((other) => isStepOf(other, step));
-    const starting = waiting
+    const unstarted = waitingSteps(cluster, rollout);
+    const index = unstarted.findIndex((other) => isStepOf(other, step));
+    const starting = unstarted
       .slice(index, index + 1)
       .map((other): RolloutStep => ({ ...other, state: 'running' }));
     updateRollout({
       state: 'running',
-      message: isFix ? skippedStepsText(rollout, waiting.slice(0, index), cluster) : '',
-      steps: [...startedSteps, ...starting, ...waiting.toSpliced(index, 1)],
+      message: isFix ? skippedStepsText(rollout, unstarted.slice(0, index), cluster) : '',
+      steps: [...startedSteps, ...starting, ...unstarted.toSpliced(index, 1)],
     });
     return startedSteps.length + 1;
   };
@@ -301,19 +301,24 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
   };
 
   /** A fix without a due step waits for the outage to end, as long as the cluster shows signs of recovery. */
-  const decideOnRecovery = (cluster: Cluster, sinceMs: number, nowMs: number, wait: WaitTimes): Decision => {
+  const decideOnRecovery = (
+    cluster: Cluster,
+    sinceMs: number,
+    waitedMs: number,
+    wait: WaitTimes,
+  ): Decision => {
     if (hasOutageEnded(cluster, rollout.steps, plan.ignoredSubjects)) return doneEnding();
     report('gate', RECOVERING);
-    if (isRecovering(cluster) || awaitsRequests(cluster, sinceMs)) wait.lastRecoveryAtMs = nowMs;
-    const hasTimedOut = nowMs - wait.lastRecoveryAtMs >= SETTLE_MS || nowMs - wait.startedAtMs >= plan.gateMs;
+    if (isRecovering(cluster) || awaitsRequests(cluster, sinceMs)) wait.lastRecoveryAtMs = waitedMs;
+    const hasTimedOut = waitedMs - wait.lastRecoveryAtMs >= SETTLE_MS || waitedMs >= plan.gateMs;
     return hasTimedOut ? stoppedEnding(notFixedText(rollout, cluster)) : undefined;
   };
 
   /** Stops the rollout if the gate has been closed for too long. */
-  const decideAtClosedGate = (objection: string, nowMs: number, wait: WaitTimes): Decision => {
+  const decideAtClosedGate = (objection: string, waitedMs: number, wait: WaitTimes): Decision => {
     report('gate', objection);
-    wait.gateClosedAtMs ??= nowMs;
-    const hasTimedOut = nowMs - wait.gateClosedAtMs >= plan.gateMs;
+    wait.gateClosedAtMs ??= waitedMs;
+    const hasTimedOut = waitedMs - wait.gateClosedAtMs >= plan.gateMs;
     return hasTimedOut ? stoppedEnding(`stopped after ${formatAge(plan.gateMs)} of ${objection}`) : undefined;
   };
 
@@ -332,32 +337,30 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
   const endingAfterLastStep = (): Ending => (hasFailedNode ? failedEnding() : doneEnding());
 
   /** Decides what happens next. Only polls from the wall time `sinceMs` on can open the gate. */
-  const decide = (sinceMs: number, wait: WaitTimes): Decision => {
+  const decide = ({ sinceMs, waitedMs }: Moment, wait: WaitTimes): Decision => {
     const cluster = options.cluster();
-    const nowMs = clock.activeMs();
     noteRelapse(cluster);
     const isPaused = mustPause(rollout);
     const mustStop = rollout.pendingRequest === 'abort' || hasFatalFailure;
     const duePlans = isPaused || mustStop ? [] : dueSteps(cluster, rollout, mayAwaitLaterStep);
     // A step that joins running ones needs no gate, and a stop or a pause waits until they have ended.
-    if (rollout.steps.some(isRunning)) return duePlans[0] ?? IDLE;
+    if (rollout.steps.some(isRunning)) return duePlans[0] ?? waiting();
     if (mustStop) return earlyEnding();
     if (isPaused) {
       reportPause(cluster);
-      return IDLE;
+      return waiting();
     }
-    if (isFix && duePlans.length === 0) return decideOnRecovery(cluster, sinceMs, nowMs, wait);
+    if (isFix && duePlans.length === 0) return decideOnRecovery(cluster, sinceMs, waitedMs, wait);
     const objection = gateObjection(cluster, duePlans, sinceMs);
-    if (objection !== undefined) return decideAtClosedGate(objection, nowMs, wait);
+    if (objection !== undefined) return decideAtClosedGate(objection, waitedMs, wait);
     return duePlans[0] ?? endingAfterLastStep();
   };
 
   /** Waits until a step may begin or the rollout is over. Resolves with `cancelled` after an interruption. */
   const awaitDecision = (): Promise<Plan | Ending | 'cancelled'> => {
-    const startedAtMs = clock.activeMs();
-    const wait: WaitTimes = { startedAtMs, lastRecoveryAtMs: startedAtMs };
-    const source = { ...options, pollNow, signal: interruption.signal };
-    return awaitFacts<Plan | Ending>(source, lastEndMs ?? clock.now(), (sinceMs) => decide(sinceMs, wait));
+    const wait: WaitTimes = { lastRecoveryAtMs: 0 };
+    const look = (moment: Moment) => decide(moment, wait) ?? waiting({ refresh: pollNow });
+    return settle<Plan | Ending>({ ...options, signal: interruption.signal }, look, lastEndMs);
   };
 
   /** Ends the rollout. Steps that have not begun are marked as skipped. */

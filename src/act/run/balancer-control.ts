@@ -1,6 +1,5 @@
 /** Takes one server out of its load balancer, and puts it back: through HAProxy's API, or with the topology's commands. */
 
-import { pause } from '../../lib/pause.ts';
 import { isInService } from '../../model/backends.ts';
 import { DRAIN_WAIT_MS, stateCommand } from '../../model/drain.ts';
 import type { Drain, HaproxyDrain } from '../../model/drain-schema.ts';
@@ -9,6 +8,7 @@ import { plural } from '../../model/text/phrases.ts';
 import { sanitiseMessage } from '../../model/text/sanitise.ts';
 import { type NodeShell, shellOn } from '../../observe/collect/shell.ts';
 import { hasOldWorker, queryServers } from '../../observe/servers/haproxy-runtime.ts';
+import { settle, waiting } from '../outcome/settle.ts';
 import type { RunnerOptions } from './runner-options.ts';
 
 const POLL_MS = 500;
@@ -56,8 +56,31 @@ const openWork = async (shell: NodeShell, drain: HaproxyDrain, { sessions, isHtt
   return (await hasOldWorker(shell, drain.client)) ? "the work of HAProxy's old worker" : undefined;
 };
 
+/**
+ * Reads HAProxy until `progressOf` no longer says what is awaited, the time is up or the signal aborts. Resolves with the
+ * last reading.
+ */
+const awaitHaproxy = async <Reading>(
+  context: ControlContext,
+  timeoutMs: number,
+  readings: { readonly first: Reading; readonly next: () => Promise<Reading> },
+  progressOf: (reading: Reading) => string | undefined,
+): Promise<Reading> => {
+  let reading = readings.first;
+  const refresh = async (): Promise<void> => {
+    reading = await readings.next();
+  };
+  await settle(context, ({ waitedMs }) => {
+    const progress = progressOf(reading);
+    return (
+      progress === undefined || waitedMs >= timeoutMs || waiting({ progress, refresh, refreshMs: POLL_MS })
+    );
+  });
+  return reading;
+};
+
 const drainInHaproxy = async (
-  { clock, signal, onProgress }: ControlContext,
+  context: ControlContext,
   shell: NodeShell,
   drain: HaproxyDrain,
 ): Promise<ControlResult> => {
@@ -68,17 +91,21 @@ const drainInHaproxy = async (
     return { isDrained: false, note: `somebody else has disabled ${drain.name}` };
   if (!before.hasPeer) return { isDrained: false, ...LAST_SERVER };
   const waitMs = before.isHttp ? DRAIN_WAIT_MS : TCP_WAIT_MS;
-  const deadlineMs = clock.activeMs() + waitMs;
-  let server = await readServer(shell, drain, 'drain');
-  while (server?.admin === 'drained' && server.hasPeer && !signal.aborted) {
-    const open = await openWork(shell, drain, server);
-    if (open === undefined) break;
-    if (clock.activeMs() >= deadlineMs)
-      return { isDrained: true, note: `${open} did not end within ${formatAge(waitMs)}` };
-    onProgress(`draining, waiting for ${open}`);
-    await pause(POLL_MS, signal);
-    server = await readServer(shell, drain);
-  }
+  const read = async (state?: 'drain') => {
+    const server = await readServer(shell, drain, state);
+    return {
+      server,
+      open: server?.admin === 'drained' && server.hasPeer ? await openWork(shell, drain, server) : undefined,
+    };
+  };
+  const { server, open } = await awaitHaproxy(
+    context,
+    waitMs,
+    { first: await read('drain'), next: read },
+    (reading) => reading.open && `draining, waiting for ${reading.open}`,
+  );
+  if (open !== undefined && !context.signal.aborted)
+    return { isDrained: true, note: `${open} did not end within ${formatAge(waitMs)}` };
   if (server === undefined) return { isDrained: true, problem: UNREADABLE };
   if (server.admin === 'ready') return { isDrained: false, problem: 'HAProxy keeps sending it requests' };
   // The peer may have failed meanwhile, or another console may have drained it at the same moment.
@@ -86,28 +113,23 @@ const drainInHaproxy = async (
 };
 
 const restoreInHaproxy = async (
-  { clock, signal, onProgress }: ControlContext,
+  context: ControlContext,
   shell: NodeShell,
   drain: HaproxyDrain,
   awaitsCheck: boolean,
 ): Promise<ControlResult> => {
-  const deadlineMs = clock.activeMs() + DRAIN_WAIT_MS;
-  let server = await readServer(shell, drain);
   // HAProxy keeps checking a drained server, and needs several passes in a row to use it again.
-  while (
-    awaitsCheck &&
-    !signal.aborted &&
-    (server === undefined || (server.admin !== 'disabled' && !server.isUp))
-  ) {
-    if (clock.activeMs() >= deadlineMs)
-      return {
-        isDrained: server?.admin !== 'ready',
-        problem: server ? "it fails HAProxy's check" : UNREADABLE,
-      };
-    onProgress("healthy, waiting for HAProxy's check");
-    await pause(POLL_MS, signal);
-    server = await readServer(shell, drain);
-  }
+  const failsCheck = (server: Server | undefined): boolean =>
+    awaitsCheck && server?.admin !== 'disabled' && !server?.isUp;
+  const next = () => readServer(shell, drain);
+  let server = await awaitHaproxy(context, DRAIN_WAIT_MS, { first: await next(), next }, (reading) =>
+    failsCheck(reading) ? "healthy, waiting for HAProxy's check" : undefined,
+  );
+  if (failsCheck(server) && !context.signal.aborted)
+    return {
+      isDrained: server?.admin !== 'ready',
+      problem: server ? "it fails HAProxy's check" : UNREADABLE,
+    };
   if (server?.admin === 'disabled')
     return { isDrained: false, note: `somebody else has disabled ${drain.name}, so it stays out of service` };
   if (server?.hasOwnDrain) server = await readServer(shell, drain, 'ready');

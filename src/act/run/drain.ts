@@ -10,8 +10,8 @@ import type { Drain } from '../../model/drain-schema.ts';
 import { sentenceList } from '../../model/text/phrases.ts';
 import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
 import { isRunning, unitIn } from '../../model/unit-state.ts';
-import { awaitFacts } from '../outcome/await-facts.ts';
 import { type ActionEnd, withNotes } from '../outcome/goal.ts';
+import { polling, settle } from '../outcome/settle.ts';
 import { healthStatus } from '../outcome/unit-status.ts';
 import { acceptsInterruption, hasWorkingPeers } from '../plan/drains.ts';
 import {
@@ -33,11 +33,8 @@ const worksAfterFailure = async (
   plan: Plan,
   signal: AbortSignal,
 ): Promise<boolean> => {
-  const { clock } = options;
   const { node } = plan.target;
-  const deadlineMs = clock.activeMs() + RECHECK_MS;
-  const source = { ...options, signal, pollNow: () => options.pollNow(node) };
-  const result = await awaitFacts(source, clock.now(), (sinceMs) => {
+  const result = await settle({ ...options, signal }, ({ sinceMs, waitedMs }) => {
     const cluster = options.cluster();
     const snapshot = cluster.facts.units.get(node);
     const works =
@@ -47,7 +44,7 @@ const worksAfterFailure = async (
           isRunning(unitIn(snapshot, unit?.unit ?? '')) &&
           healthStatus(cluster, service, node, sinceMs).outcome === 'succeeded',
       );
-    return works || (clock.activeMs() >= deadlineMs ? false : undefined);
+    return works || (waitedMs < RECHECK_MS && polling(options, [node]));
   });
   return result === true;
 };

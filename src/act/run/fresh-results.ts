@@ -8,8 +8,9 @@ import { evaluateCluster } from '../../diagnose/evaluate.ts';
 import type { Clock } from '../../lib/clock.ts';
 import type { Plan } from '../../model/action.ts';
 import type { CheckFacts, Cluster, InstanceState } from '../../model/cluster.ts';
+import { passesChecks } from '../../model/health-conditions.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import { instancesOf, isNodeUnreachable, isSshUp, passesChecks, unitOn } from '../../model/lookup.ts';
+import { instancesOf, isNodeUnreachable, isSshUp, unitOn } from '../../model/lookup.ts';
 import { changedUnits, changesOfKind, interruptedUnits } from '../../model/planned-change.ts';
 import { shortList } from '../../model/text/phrases.ts';
 import { dependenciesOf, dependentsOf, transitiveClosure } from '../../model/topology/graph.ts';
@@ -17,7 +18,7 @@ import { replicatesAsynchronously } from '../../model/topology/replication.ts';
 import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
 import { isOutOfService } from '../../model/unit-state.ts';
 import { waitByWallClock } from '../../observe/ssh/wait.ts';
-import { awaitFacts } from '../outcome/await-facts.ts';
+import { polling, settle } from '../outcome/settle.ts';
 import type { RunnerOptions } from './runner-options.ts';
 
 /** How long the members have to answer. Time in which this process was stalled does not count. */
@@ -153,24 +154,23 @@ export const checkWithFreshResults = async (
   const { clock } = options;
   const timeMs = uncheckedNodes ? clock.monotonic : clock.activeMs;
   const deadlineMs = timeMs() + (uncheckedNodes ? BRIEF_RESPONSE_MS : RESPONSE_TIMEOUT_MS);
-  const pollNow = (): void => {
-    for (const node of new Set(relevantInstances(options.cluster(), plan).map((instance) => instance.node)))
-      options.pollNow(node);
-  };
-  const end = await awaitFacts({ ...options, signal, pollNow }, clock.now(), (sinceMs) => {
+  const end = await settle({ ...options, signal }, ({ sinceMs }) => {
     const cluster = options.cluster();
-    const unconfirmed = relevantInstances(cluster, plan).flatMap((instance) =>
-      unconfirmedSince(cluster, instance, sinceMs),
+    const instances = relevantInstances(cluster, plan);
+    const poll = polling(
+      options,
+      instances.map(({ node }) => node),
     );
+    const unconfirmed = instances.flatMap((instance) => unconfirmedSince(cluster, instance, sinceMs));
     const hasTimedOut = timeMs() >= deadlineMs;
-    if (!hasTimedOut && unconfirmed.some(({ isPending }) => isPending)) return undefined;
+    if (!hasTimedOut && unconfirmed.some(({ isPending }) => isPending)) return poll;
     const currentObjections = objections(cluster);
     // A plan that holds without a peer's failed check does not wait for its retry, but a refusal does.
     const needsRetry = unconfirmed.some(
       ({ awaitsRetry, instance }) =>
         awaitsRetry && (currentObjections.length > 0 || instance.node === plan.target.node),
     );
-    if (!hasTimedOut && needsRetry) return undefined;
+    if (!hasTimedOut && needsRetry) return poll;
     // The worst case discards unconfirmed responses, but only those of other nodes. Without its responses, the target
     // could count as down already, and interrupting it would then look harmless.
     const unconfirmedPeers = unconfirmed.filter(
@@ -187,7 +187,7 @@ export const checkWithFreshResults = async (
       ? [
           `no good answer from ${shortList(names, MAX_LISTED_NAMES)} since the confirmation, so ${worstCaseObjection}`,
         ]
-      : undefined;
+      : poll;
   });
   return end === 'cancelled' ? ['cancelled: nothing was sent'] : end;
 };

@@ -8,9 +8,9 @@ import { subjectUnit } from '../../model/lookup.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import { formatAge } from '../../model/text/durations.ts';
 import { isInRestartDelay, isStartDone, isStopping, isUp, phaseOf } from '../../model/unit-state.ts';
-import { awaitFacts, type FactsSource } from '../outcome/await-facts.ts';
 import { type ActionEnd, NOT_SENT } from '../outcome/goal.ts';
-import { createGroupVerifier } from '../outcome/groups.ts';
+import { verifyGroups } from '../outcome/groups.ts';
+import { polling, settle } from '../outcome/settle.ts';
 import { attemptUnderWay } from '../plan/attempts.ts';
 import { commandTimeoutMs, type RunnerOptions } from './runner-options.ts';
 
@@ -27,39 +27,27 @@ type AttemptWait = {
   readonly onProgress: (message: string) => void;
 };
 
-const factsOfNode = (options: RunnerOptions, { target }: Plan, signal: AbortSignal): FactsSource => ({
-  ...options,
-  signal,
-  pollNow: () => options.pollNow(target.node),
-});
-
 /** Reads the node again if the step is between two attempts, because the next one may have begun since the last poll. */
-const pollIfPaused = (options: RunnerOptions, plan: Plan, signal: AbortSignal) => {
-  const { clock } = options;
-  const deadlineMs = clock.activeMs() + SNAPSHOT_WAIT_MS;
-  return awaitFacts(factsOfNode(options, plan, signal), clock.now(), (sinceMs) => {
+const pollIfPaused = (options: RunnerOptions, { target }: Plan, signal: AbortSignal) =>
+  settle({ ...options, signal }, ({ sinceMs, waitedMs }) => {
     const cluster = options.cluster();
-    const isFresh = (cluster.facts.units.get(plan.target.node)?.atMs ?? 0) >= sinceMs;
-    const isPaused = isInRestartDelay(subjectUnit(cluster, plan.target));
-    return isFresh || !isPaused || clock.activeMs() >= deadlineMs || undefined;
+    const isFresh = (cluster.facts.units.get(target.node)?.atMs ?? 0) >= sinceMs;
+    const isPaused = isInRestartDelay(subjectUnit(cluster, target));
+    return isFresh || !isPaused || waitedMs >= SNAPSHOT_WAIT_MS || polling(options, [target.node]);
   });
-};
 
 /** Resolves with the result of the action if the attempt decides it, and with `failed` if the rerun is still needed. */
-const awaitEnd = (options: RunnerOptions, plan: Plan, attempt: UnitFacts, signal: AbortSignal) => {
-  const { clock } = options;
-  const timeoutMs = commandTimeoutMs(options, plan);
-  const deadlineMs = clock.activeMs() + timeoutMs;
-  return awaitFacts<ActionEnd | 'failed'>(factsOfNode(options, plan, signal), clock.now(), () => {
+const awaitEnd = (options: RunnerOptions, plan: Plan, attempt: UnitFacts, signal: AbortSignal) =>
+  settle<ActionEnd | 'failed'>({ ...options, signal }, ({ waitedMs }) => {
     const unit = subjectUnit(options.cluster(), plan.target) ?? attempt;
     if (isUp(unit) || isStartDone(unit))
       return { outcome: 'succeeded', message: "systemd's own attempt has succeeded, so nothing was sent" };
     const isAtWork = phaseOf(unit) === 'starting' || isStopping(unit);
     if (!isAtWork || unit.invocation !== attempt.invocation) return 'failed';
+    const timeoutMs = commandTimeoutMs(options, plan);
     const message = `systemd's own attempt is still running after ${formatAge(timeoutMs)}; nothing was sent`;
-    return clock.activeMs() < deadlineMs ? undefined : { outcome: 'refused', message };
+    return waitedMs < timeoutMs ? polling(options, [plan.target.node]) : { outcome: 'refused', message };
   });
-};
 
 /** Resolves with undefined once the plan's commands may be sent, or else with the action's result. Never rejects. */
 export const awaitOwnAttempt = async (
@@ -68,7 +56,9 @@ export const awaitOwnAttempt = async (
   { signal, checkAgain, onProgress }: AttemptWait,
 ): Promise<ActionEnd | undefined> => {
   if (plan.verb !== 'rerun' || plan.target.kind !== 'step') return undefined;
-  const verifyGroups = createGroupVerifier(options, plan, signal);
+  const before = options.cluster();
+  const baseline = { beganMs: before.atMs, inspected: { units: [] }, cluster: before };
+  const verification = { options, plan, signal, onProgress, before, baseline };
   for (let count = 1; ; count += 1) {
     await pollIfPaused(options, plan, signal);
     const attempt = attemptUnderWay(options.cluster(), plan);
@@ -76,7 +66,7 @@ export const awaitOwnAttempt = async (
     onProgress(WAITING);
     const end = await awaitEnd(options, plan, attempt, signal);
     if (end === 'cancelled') return NOT_SENT;
-    if (end !== 'failed') return end.outcome === 'succeeded' ? verifyGroups(end, onProgress) : end;
+    if (end !== 'failed') return end.outcome === 'succeeded' ? verifyGroups(verification, end) : end;
     if (count === MAX_ATTEMPTS)
       return { outcome: 'failed', message: "systemd's own attempts have failed twice; nothing was sent" };
     const objections = await checkAgain();

@@ -5,21 +5,17 @@
  */
 
 import type { Action, Plan } from '../../model/action.ts';
-import { isGoodOutcome, isNonBlockingVerb, verbs } from '../../model/actions/verbs.ts';
+import { isGoodOutcome, isNonBlockingVerb } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
+import { pick } from '../../model/collections.ts';
 import type { ConfigTestResult } from '../../model/config-test.ts';
 import type { SshConnection } from '../../observe/ssh/types.ts';
-import { createClientVerifier } from '../outcome/clients.ts';
 import { type ActionEnd, NOT_SENT, withNotes } from '../outcome/goal.ts';
-import { createGroupVerifier } from '../outcome/groups.ts';
-import { beginLastLook, type Canary } from '../outcome/last-look.ts';
-import { confirmPeers, withLostPeer } from '../outcome/lost-peers.ts';
-import { awaitOutageEnd } from '../outcome/outage-end.ts';
-import type { Comparison } from '../outcome/regression.ts';
+import { withLostPeer } from '../outcome/lost-peers.ts';
 import { requestCostText } from '../outcome/request-cost.ts';
-import { awaitAccessLogs, hasOwnFailingRequests, requestFailuresByService } from '../outcome/requests.ts';
-import { trackAction } from '../outcome/track.ts';
-import { stopsNoRunningUnit } from '../plan/conflicts.ts';
+import { hasOwnFailingRequests } from '../outcome/requests.ts';
+import type { Verification } from '../outcome/verifier.ts';
+import { type Submission, verifyAction } from '../outcome/verify-action.ts';
 import type { AdHocOptions } from './ad-hoc.ts';
 import { runPendingTests } from './config-tests.ts';
 import { createDrainer, type Drainer } from './drain.ts';
@@ -28,24 +24,19 @@ import { awaitOwnAttempt } from './own-attempt.ts';
 import type { RunnerOptions } from './runner-options.ts';
 import { sendCommands } from './send.ts';
 
-type PerformRequest = AdHocOptions & {
-  /** The sudo password, if one is needed. */
-  readonly input: string | undefined;
-  /** If set, the job of a timer is watched until it ends, or until this signal aborts. */
-  readonly awaitsJobEnd?: AbortSignal | undefined;
-  /** Set if the action is the first step of a rollout that could spread a bad version. */
-  readonly canary?: Canary | undefined;
-  /** The action is a step of a rollout or a fix, whose later steps may be needed to end an outage. */
-  readonly isStep: boolean;
-  /** The configuration tests, as the audit record lists them. */
-  readonly tests: readonly ConfigTestResult[];
-  readonly comparisons: readonly (Comparison | undefined)[];
-  /** Polls the cluster, and resolves with the objections to the plan. */
-  readonly checkAgain: () => Promise<readonly string[]>;
-  /** Called before anything is changed on a node. */
-  readonly onSend: () => void;
-  readonly onChange: (change: Partial<Action>) => void;
-};
+type PerformRequest = AdHocOptions &
+  Pick<Submission, 'awaitsJobEnd' | 'canary' | 'isStep'> &
+  Pick<Verification, 'baseline'> & {
+    /** The sudo password, if one is needed. */
+    readonly input: string | undefined;
+    /** The configuration tests, as the audit record lists them. */
+    readonly tests: readonly ConfigTestResult[];
+    /** Polls the cluster, and resolves with the objections to the plan. */
+    readonly checkAgain: () => Promise<readonly string[]>;
+    /** Called before anything is changed on a node. */
+    readonly onSend: () => void;
+    readonly onChange: (change: Partial<Action>) => void;
+  };
 
 type Performance = PerformRequest & {
   readonly options: RunnerOptions;
@@ -101,44 +92,11 @@ const withDaemonReloadError = (end: ActionEnd, error: string | undefined): Actio
         message: `${end.message}; the old unit file was used, because daemon-reload failed with ${error}`,
       };
 
-/** Looks for regressions of services that get requests again, and takes their servers out if there is one. */
-const verifyInService = async (
-  { options, plan, signal, input, comparisons, drainer }: Performance,
-  success: ActionEnd,
-  mustEndOutage: boolean,
-  lookOnceMore: (end: ActionEnd) => Promise<ActionEnd>,
-  onProgress: (message: string) => void,
-): Promise<ActionEnd> => {
-  const restoredAtMs = options.clock.now();
-  // The next step of a rollout would otherwise be judged by facts that still show this drain.
-  if (plan.drains !== undefined) await options.readBalancers?.(plan, input);
-  let end = success;
-  for (const compare of comparisons) {
-    if (compare !== undefined && isGoodOutcome(end.outcome)) end = await compare(end, onProgress);
-  }
-  // The comparisons of a restart or a reload have waited for the logs already.
-  if (plan.customCommand?.reboots && isGoodOutcome(end.outcome))
-    await awaitAccessLogs(options, restoredAtMs, signal, onProgress);
-  if (mustEndOutage && end.outcome === 'succeeded')
-    end = await awaitOutageEnd(options, plan, end, signal, onProgress);
-  end = await lookOnceMore(end);
-  const hasFailed = end.outcome === 'not-healthy' || end.outcome === 'failed';
-  // The failing requests of an unrelated service stop a rollout, but a drain would not help them.
-  if (hasFailed && (!end.isAboutRequests || hasOwnFailingRequests(options.cluster(), plan)))
-    await drainer.withdrawAll();
-  return end;
-};
-
-/** Sends the commands, waits for the verb's goal, and verifies the result. */
-const sendAndVerify = async (performance: Performance): Promise<ActionEnd> => {
-  const { options, plan, signal, awaitsJobEnd, isStep, drainer, onChange } = performance;
+/** Sends the commands, and verifies the result. Servers whose services fail after their return are taken out again. */
+const sendAndVerify = async (performance: Performance, before: Cluster): Promise<ActionEnd> => {
+  const { options, plan, input, drainer, onChange } = performance;
   const { clock } = options;
-  const before = options.cluster();
-  const snapshotBefore = before.facts.units.get(plan.target.node);
-  // While a stopped service comes back, the failures of its outage may change their form.
-  const comparesRequests = plan.verb === 'reload' || !stopsNoRunningUnit(before, plan);
-  const verifyGroups = createGroupVerifier(options, plan, signal);
-  const verifyClients = createClientVerifier(options, plan, signal);
+  const snapshotBefore = options.cluster().facts.units.get(plan.target.node);
   const { result, sentAt } = await send(performance);
   if ('outcome' in result) return drainer.restoreAll(withDaemonReloadError(result, result.daemonReloadError));
   const { lost: lostResult, lastLine, daemonReloadError } = result;
@@ -148,32 +106,32 @@ const sendAndVerify = async (performance: Performance): Promise<ActionEnd> => {
     lostResult === undefined && (plan.isJob || !isNonBlockingVerb(plan.verb)) && !plan.customCommand?.reboots;
   const onProgress = (message: string, stage = message): void =>
     onChange({ phase: 'watching', message, stage, ...(hasReturned && { hasReturned }) });
-  const trackedEnd = await trackAction({
-    options,
-    plan,
-    snapshotBefore,
-    lostResult,
-    sentAtMs: sentAt.monotonicMs,
-    // A command that did not return may have taken effect at any time since it was sent.
-    sinceMs:
-      lostResult === undefined || plan.customCommand ? clock.now() : Math.min(sentAt.wallMs, clock.now()),
-    signal: awaitsJobEnd ? AbortSignal.any([signal, awaitsJobEnd]) : signal,
-    awaitsJobEnd: awaitsJobEnd !== undefined,
-    onProgress,
-    onRuns: (runs) => onChange({ runs }),
-  });
-  const lookOnceMore = beginLastLook({
-    ...performance,
-    sentAtMs: sentAt.wallMs,
-    failuresBefore: comparesRequests ? requestFailuresByService(before) : undefined,
-    verifyClients,
-    onProgress,
-  });
-  const restoredEnd = await drainer.restoreAll(await verifyGroups(trackedEnd, onProgress));
-  const startsService = verbs[plan.verb].needsHealth === true && !plan.isJob && !comparesRequests;
-  const end = isGoodOutcome(restoredEnd.outcome)
-    ? await verifyInService(performance, restoredEnd, startsService && !isStep, lookOnceMore, onProgress)
-    : restoredEnd;
+  let isInService = false;
+  const restoreServers = async (goalEnd: ActionEnd): Promise<ActionEnd> => {
+    const restoredEnd = await drainer.restoreAll(goalEnd);
+    isInService = isGoodOutcome(restoredEnd.outcome);
+    // The next step of a rollout would otherwise be judged by facts that still show this drain.
+    if (isInService && plan.drains !== undefined) await options.readBalancers?.(plan, input);
+    return restoredEnd;
+  };
+  const end = await verifyAction(
+    { ...pick(performance, 'options', 'plan', 'signal', 'baseline'), before, onProgress },
+    {
+      ...pick(performance, 'awaitsJobEnd', 'canary', 'isStep'),
+      snapshotBefore,
+      lostResult,
+      sentAt,
+      // A command that did not return may have taken effect at any time since it was sent.
+      sinceMs:
+        lostResult === undefined || plan.customCommand ? clock.now() : Math.min(sentAt.wallMs, clock.now()),
+      onRuns: (runs) => onChange({ runs }),
+      restoreServers,
+    },
+  );
+  const hasFailed = isInService && (end.outcome === 'not-healthy' || end.outcome === 'failed');
+  // The failing requests of an unrelated service stop a rollout, but a drain would not help them.
+  if (hasFailed && (!end.isAboutRequests || hasOwnFailingRequests(options.cluster(), plan)))
+    await drainer.withdrawAll();
   return {
     ...withDaemonReloadError(end, daemonReloadError),
     exitCode: lostResult === undefined ? 0 : lostResult.exitCode,
@@ -219,7 +177,6 @@ export const performAction = async (
     const earlyEnd = await drainFirst(performance);
     if (earlyEnd !== undefined) return drainer.describe(earlyEnd);
   }
-  const ownEnd = await sendAndVerify(performance);
-  const end = drainer.describe(await confirmPeers(options, plan, before, ownEnd, signal));
+  const end = drainer.describe(await sendAndVerify(performance, before));
   return withAftermath(end, before, options.cluster(), plan);
 };

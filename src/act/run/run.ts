@@ -14,14 +14,13 @@ import { drainCommandLines } from '../../model/drain.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { sentenceList } from '../../model/text/phrases.ts';
 import type { UnitName } from '../../model/topology.ts';
-import type { SshConnection } from '../../observe/ssh/types.ts';
 import { type AuditRecord, recordHeader } from '../audit/records.ts';
 import type { AuditResult } from '../audit-file/audit.ts';
 import { type ActionEnd, NOT_SENT } from '../outcome/goal.ts';
 import type { Canary } from '../outcome/last-look.ts';
-import { beginComparison } from '../outcome/regression.ts';
-import { beginRejoinCheck } from '../outcome/rejoin.ts';
+import { settle, waiting } from '../outcome/settle.ts';
 import { readableUnitIn } from '../outcome/unit-status.ts';
+import { readBaseline } from '../outcome/verify-action.ts';
 import { objectionsSinceConfirmation } from '../plan/compare-plans.ts';
 import { configTestsOf } from '../plan/config-tests.ts';
 import { isIdleAction, touchedUnits } from '../plan/conflicts.ts';
@@ -60,8 +59,6 @@ type Execution = {
   action: Action;
   /** True once a command has left for the node. */
   hasSent: boolean;
-  /** Ends the present wait for other actions. */
-  wake?: () => void;
   readonly request: ExecuteOptions;
   readonly abort: AbortController;
   /** Aborted when the operator asks to end an ad hoc command. */
@@ -77,12 +74,6 @@ const refusal = (objections: readonly string[]): ActionEnd => ({
 
 const waitingMessage = (actionNames: readonly string[]): string =>
   `waits until ${sentenceList(actionNames)} ${actionNames.length > 1 ? 'end' : 'ends'}`;
-
-/** Resolves when another action has changed, or any action was cancelled. */
-const nextWake = (execution: Execution): Promise<void> =>
-  new Promise((resolve) => {
-    execution.wake = resolve;
-  });
 
 /** Adds to the result's message that it could not be written to the audit log, if so. */
 const withAuditProblem = (end: ActionEnd, auditResult: AuditResult): ActionEnd =>
@@ -125,11 +116,6 @@ export const createRunner = (options: RunnerOptions) => {
     return index < 0 ? running() : running().slice(0, index);
   };
 
-  /** Lets the waiting actions check their turn, in the order in which they were admitted. */
-  const wakeWaiting = (): void => {
-    for (const { wake } of activeExecutions.values()) wake?.();
-  };
-
   /**
    * Cancels the action with this id, or the running steps of the rollout with this id. An ad hoc command gets SIGTERM.
    * Any other command that was already sent continues, and is no longer watched.
@@ -140,17 +126,15 @@ export const createRunner = (options: RunnerOptions) => {
       if (hasSent && isAdHoc(action.plan.customCommand)) termination.abort();
       else abort.abort();
     }
-    wakeWaiting();
   };
 
-  /** Changes the action. If the change is visible, reports it and lets the waiting actions check their turn. */
+  /** Changes the action. If the change is visible, reports it. */
   const update = (execution: Execution, change: Partial<Action>): void => {
     const previous = execution.action;
     execution.action = { ...previous, ...change };
     const visibleFields = (action: Action) => pick(action, 'phase', 'message', 'runs');
-    if (isDeepStrictEqual(visibleFields(previous), visibleFields(execution.action))) return;
-    options.onAction(execution.action);
-    wakeWaiting();
+    if (!isDeepStrictEqual(visibleFields(previous), visibleFields(execution.action)))
+      options.onAction(execution.action);
   };
 
   /**
@@ -210,7 +194,9 @@ export const createRunner = (options: RunnerOptions) => {
 
     while (check.waitsFor.length > 0) {
       update(execution, { phase: 'waiting', message: waitingMessage(check.waitsFor.map(actionName)) });
-      while (mustWait(plan, check.waitsFor) && !abort.signal.aborted) await nextWake(execution);
+      const isBlocked = (): boolean => mustWait(plan, check.waitsFor) && !abort.signal.aborted;
+      // Another waiting action may take its turn between the end of the wait and this line.
+      while (isBlocked()) await settle({ ...options, signal: abort.signal }, () => isBlocked() && waiting());
       check = preliminaryCheck(plan, request, id);
       if (check.objections.length > 0 || abort.signal.aborted) return check.objections;
     }
@@ -254,20 +240,6 @@ export const createRunner = (options: RunnerOptions) => {
     };
   };
 
-  /** Notes the state before the command, with which its result is compared. */
-  const beginComparisons = (
-    { action: { plan }, request, abort: { signal } }: Execution,
-    connection: SshConnection,
-    limitWait: ReturnType<typeof readingLimit>,
-  ) => {
-    const rejoinCheck = beginRejoinCheck(options, plan, signal);
-    return Promise.all([
-      // The next step of a rollout relies on this check, so a slow node must not cancel it.
-      request.part ? rejoinCheck : limitWait(rejoinCheck),
-      beginComparison(options, plan, connection, signal, limitWait),
-    ]);
-  };
-
   /** Takes the action through its checks, the audit log, its commands and the verification. */
   const run = async (execution: Execution): Promise<ActionEnd> => {
     const { request } = execution;
@@ -285,7 +257,7 @@ export const createRunner = (options: RunnerOptions) => {
     if (password?.ok === false) return refusal([password.message]);
     const limitWait = readingLimit(clock, request.uncheckedNodes);
     await limitWait(options.readStartConditions?.(plan, password?.input));
-    const comparisons = await beginComparisons(execution, connection, limitWait);
+    const baseline = await readBaseline({ options, plan, signal }, limitWait, request.part !== undefined);
     const checkAgain = (): Promise<readonly string[]> =>
       checkWithFreshResults(
         options,
@@ -312,7 +284,7 @@ export const createRunner = (options: RunnerOptions) => {
       terminate: execution.termination.signal,
       input: password?.input,
       tests,
-      comparisons,
+      baseline,
       checkAgain,
       onSend: () => {
         execution.hasSent = true;
@@ -389,13 +361,11 @@ export const createRunner = (options: RunnerOptions) => {
       for (const { action, hasSent, abort } of activeExecutions.values()) {
         if (!hasSent || isAdHoc(action.plan.customCommand)) abort.abort();
       }
-      wakeWaiting();
       await Promise.all(pendingRuns);
     },
     /** Abandons all actions. Once that is in the audit log, resolves with those that were sent and not seen to end. */
     close: async (): Promise<readonly Action[]> => {
       for (const { abort } of activeExecutions.values()) abort.abort();
-      wakeWaiting();
       const endedActions = await Promise.all(pendingRuns);
       return endedActions.filter(({ outcome, isUnsent }) => outcome === 'cancelled' && !isUnsent);
     },

@@ -4,9 +4,9 @@ import type { Clock } from '../../lib/clock.ts';
 import type { Action, Plan } from '../../model/action.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { Inventory, NodeName } from '../../model/inventory.ts';
-import type { ServiceName, Topology, UnitName } from '../../model/topology.ts';
-import type { Inspection, InspectOptions } from '../../observe/processes/inspect.ts';
-import type { listConnections } from '../../observe/sockets/sockets.ts';
+import type { ServiceName, Topology } from '../../model/topology.ts';
+import type { Service } from '../../model/topology-schema.ts';
+import type { InspectionRequest } from '../../observe/processes/inspect.ts';
 import type { SshConnection } from '../../observe/ssh/types.ts';
 import type { Audit } from '../audit-file/audit.ts';
 import type { OtherConsoles } from './other-consoles.ts';
@@ -30,17 +30,14 @@ export type RunnerOptions = {
   readonly readRequests?: (sinceMs: number) => Promise<void>;
   /** Reads the state of the programs that the node's process managers run into the facts. Never rejects. */
   readonly readPrograms?: (node: NodeName) => Promise<void>;
-  /**
-   * Reads the ports, processes and logs of units, to compare them before and after a restart. If absent, only health
-   * checks count.
-   */
-  readonly inspect?: (
-    connection: SshConnection,
-    units: readonly UnitName[],
-    options: InspectOptions,
-  ) => Promise<Inspection>;
-  /** Lists the TCP connections of a node's units. If absent, connections between peers are not verified. */
-  readonly listConnections?: typeof listConnections;
+  /** Reads the ports, workers and log of units into the facts. If absent, these are not compared. Never rejects. */
+  readonly inspect?: (node: NodeName, request: InspectionRequest, signal: AbortSignal) => Promise<void>;
+  /** Counts into the facts how the services are connected between the nodes. Never rejects. */
+  readonly readPeers?: (
+    services: readonly Service[],
+    nodes: readonly NodeName[],
+    signal: AbortSignal,
+  ) => Promise<void>;
   /** Present only if sudo on the nodes asks for a password. */
   readonly password?: SudoPassword;
   /** `audit.reason` is set: the operator must give a reason. */

@@ -5,6 +5,7 @@ import { listBlindSpots } from '../../diagnose/blind-spots.ts';
 import { cluesOf } from '../../diagnose/clues/clues.ts';
 import { evidenceChainOf } from '../../diagnose/clues/evidence.ts';
 import { gradeOf } from '../../diagnose/detectors/list.ts';
+import { splitIn } from '../../diagnose/health/split.ts';
 import { requestPath } from '../../diagnose/impact/request-path.ts';
 import { claimOf } from '../../diagnose/link/claims.ts';
 import { causeText, evidenceName } from '../../diagnose/reasons/cause-text.ts';
@@ -21,6 +22,7 @@ import type {
 } from '../../model/cluster.ts';
 import { pick } from '../../model/collections.ts';
 import { type Finding, subjectName } from '../../model/finding.ts';
+import { ownCondition } from '../../model/health-conditions.ts';
 import { causeOf, checkRouteOf } from '../../model/lookup.ts';
 import type { Maintenance } from '../../model/maintenance-schema.ts';
 import { activeMaintenance } from '../../model/maintenance-windows.ts';
@@ -129,10 +131,19 @@ const unitJson = (unit: UnitFacts) => ({
   triggers: unit.triggers?.map((trigger) => pick(trigger, 'unit', 'active', 'lastMs', 'nextMs', 'nextDate')),
 });
 
+/** How the member contradicts its group, if that is its only fault. */
+const splitKindOf = (instance: InstanceState, { services }: Cluster) => {
+  const service = services.get(instance.service);
+  return service && instance.conditions.group && ownCondition(instance).verdict === 'ok'
+    ? splitIn(service)?.kind
+    : undefined;
+};
+
 const instanceJson = (instance: InstanceState, cluster: Cluster) => ({
   ...pick(instance, 'id', 'service', 'node', 'verdict', 'label'),
   reason: reasonText(instance.reason),
-  ...pick(instance, 'blockedBy', 'split'),
+  blockedBy: instance.blockedBy,
+  split: splitKindOf(instance, cluster),
   stoppedWith: instance.stoppedWith?.after,
   missingStep: instance.missingStep,
   cause: causeOf(cluster, instance)?.id,

@@ -7,7 +7,6 @@ import { diagnosticsRows } from '../../diagnose/clues/diagnostics.ts';
 import { evidenceChainOf } from '../../diagnose/clues/evidence.ts';
 import { unitDiagnosticsOf } from '../../diagnose/health/diagnostics.ts';
 import { capabilityLabel } from '../../diagnose/impact/capabilities.ts';
-import { asObserved } from '../../diagnose/impact/dependants.ts';
 import { requestPath } from '../../diagnose/impact/request-path.ts';
 import { claimOf } from '../../diagnose/link/claims.ts';
 import {
@@ -24,6 +23,7 @@ import { actionCommand } from '../../model/actions/action-name.ts';
 import type { Cluster, Verdict } from '../../model/cluster.ts';
 import { isCheckedByDocker } from '../../model/containers.ts';
 import type { Finding } from '../../model/finding.ts';
+import { observedCondition } from '../../model/health-conditions.ts';
 import { checkRouteOf, instancesAmong, instancesOf, isStandby } from '../../model/lookup.ts';
 import { maintenanceLines } from '../../model/maintenance-windows.ts';
 import { alignColumns } from '../../model/text/columns.ts';
@@ -237,7 +237,7 @@ const sshProblemLines = ({ nodes }: Cluster): readonly string[] =>
 export const statusText = (cluster: Cluster, zone: TimeZone = 0): string => {
   const { inventory, facts } = cluster;
   const failingRows = [...cluster.instances.values()]
-    .map(asObserved)
+    .map((instance) => ({ id: instance.id, ...observedCondition(instance) }))
     .filter(({ verdict }) => verdict !== 'ok' && verdict !== 'blocked' && verdict !== 'unknown')
     .map(({ id, verdict, reason }) => [`  ${id}`, verdict, reasonText(reason)]);
   const nodesOverSsh = inventory.nodes

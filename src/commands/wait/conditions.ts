@@ -13,6 +13,7 @@ import { reasonText } from '../../diagnose/reasons/text.ts';
 import type { Cluster, QuorumState, ServiceState, Verdict } from '../../model/cluster.ts';
 import { pick } from '../../model/collections.ts';
 import { hasRecurringCause } from '../../model/finding.ts';
+import { hasNoFault } from '../../model/health-conditions.ts';
 import { instanceId, type NodeName } from '../../model/inventory.ts';
 import { nodeByName, sshFailureOf, unitOn } from '../../model/lookup.ts';
 import { sortByScores } from '../../model/sort-by-scores.ts';
@@ -117,7 +118,8 @@ const bootConditions = (cluster: Cluster, { nodes, only }: WaitGoal): readonly C
 
 const instanceCondition = (cluster: Cluster, service: ServiceName, node: NodeName): Condition => {
   const id = instanceId(service, node);
-  const { verdict = 'unknown', degradedBy, reason, unit: unitFacts } = cluster.instances.get(id) ?? {};
+  const instance = cluster.instances.get(id);
+  const { verdict = 'unknown', reason, unit: unitFacts } = instance ?? {};
   const { unit, checks = [] } = serviceByName(cluster.topology, service) ?? {};
   const isStable =
     !isStopping(unitFacts) &&
@@ -132,7 +134,7 @@ const instanceCondition = (cluster: Cluster, service: ServiceName, node: NodeNam
     state,
     message: reasonText(reason),
     // A warning, such as a certificate that expires next week, must not hold up a script.
-    isMet: isStable && (verdict === 'ok' || degradedBy === 'warning'),
+    isMet: isStable && instance !== undefined && hasNoFault(instance),
   };
 };
 

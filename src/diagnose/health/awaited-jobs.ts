@@ -2,8 +2,10 @@
 
 import type { OrderedJob } from '../../model/boot-facts.ts';
 import type { ClusterFacts, InstanceState } from '../../model/cluster.ts';
+import { shownCondition } from '../../model/health-conditions.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { UnitName } from '../../model/topology.ts';
+import { type Assessed, withCondition } from './with-condition.ts';
 
 /** The node's jobs, as far as its newest snapshot still has them. */
 export const jobsOn = (facts: ClusterFacts, node: NodeName): readonly OrderedJob[] => {
@@ -43,7 +45,7 @@ export const circleOf = (jobs: readonly OrderedJob[], unit: UnitName): readonly 
     ?.map((job) => job.unit);
 
 /** Names the running job in the reason of each instance whose start is queued behind units that are not watched. */
-export const withAwaitedJobs = <T extends Pick<InstanceState, 'node' | 'unit' | 'reason'>>(
+export const withAwaitedJobs = <T extends Assessed & Pick<InstanceState, 'node' | 'unit'>>(
   members: readonly T[],
   facts: ClusterFacts,
 ): readonly T[] => {
@@ -52,6 +54,10 @@ export const withAwaitedJobs = <T extends Pick<InstanceState, 'node' | 'unit' | 
     const { reason, node, unit } = member;
     if (reason?.kind !== 'waiting' || reason.unit !== undefined || unit === undefined) return member;
     const job = runningJobBefore(jobsOn(facts, node), unit.unit);
-    return job === undefined ? member : { ...member, reason: { ...reason, unit: job.unit } };
+    return withCondition(
+      member,
+      'boot',
+      job && { ...shownCondition(member), reason: { ...reason, unit: job.unit } },
+    );
   });
 };

@@ -7,6 +7,7 @@
 
 import type { Blocker, InstanceState, ServiceState } from '../../model/cluster.ts';
 import { lacksDocker } from '../../model/containers.ts';
+import { shownCondition } from '../../model/health-conditions.ts';
 import type { Reason } from '../../model/reason.ts';
 import type { DependencyOrder } from '../../model/topology/dependency-order.ts';
 import type { Service, ServiceName } from '../../model/topology.ts';
@@ -41,12 +42,15 @@ const DIRECT_FAULTS: ReadonlySet<Reason['kind'] | undefined> = new Set([
 export const showsDirectFault = ({ reason }: Pick<InstanceState, 'reason'>): boolean =>
   DIRECT_FAULTS.has(reason?.kind);
 
+const hasTimeToStart = (instance: EvaluatedInstance): boolean =>
+  shownCondition(instance).hasTimeToStart === true;
+
 /** True if the first instance blocks the second. A starting one blocks it only once its startup grace is over. */
-const blocks = ({ verdict }: EvaluatedInstance, { hasTimeToStart }: EvaluatedInstance): boolean =>
+const blocks = ({ verdict }: EvaluatedInstance, dependent: EvaluatedInstance): boolean =>
   verdict === 'down' ||
   verdict === 'late' ||
   verdict === 'blocked' ||
-  (verdict === 'starting' && !hasTimeToStart);
+  (verdict === 'starting' && !hasTimeToStart(dependent));
 
 /**
  * Whether the dependency's checks merely time out while the instance's unit has failed. systemd reports such a
@@ -72,7 +76,7 @@ export const needsLostQuorum = ({ needs }: DependencyOrder, serviceOf: VerdictsS
 
 /** The service is unavailable to the instance. An instance that still has time to start can wait for an election. */
 const cannotServe = (service: ServiceState, instance: EvaluatedInstance): boolean =>
-  isUnavailable(service) || (!instance.hasTimeToStart && isElecting(service));
+  isUnavailable(service) || (!hasTimeToStart(instance) && isElecting(service));
 
 /** The blocker, if the dependency blocks the instance. Its instance on the same node decides, if it has one. */
 const localOrServiceBlocker = (
@@ -90,7 +94,7 @@ const localOrServiceBlocker = (
     if (isUnrelatedTimeout(localInstance, instance)) return undefined;
     if (blocks(localInstance, instance)) return { service: dependency, node: instance.node };
     // The local member is not at fault, but cannot serve until its group has formed.
-    const lacksQuorum = quorum?.status === 'forming' && !instance.hasTimeToStart;
+    const lacksQuorum = quorum?.status === 'forming' && !hasTimeToStart(instance);
     if (!lacksQuorum) return undefined;
   }
   return cannotServe(service, instance) ? { service: dependency } : undefined;
@@ -139,7 +143,8 @@ const sameNodeBlocker = (
   const localInstance = verdicts.onSameNode(name);
   if (localInstance === undefined) return undefined;
   const failsAllChecks =
-    localInstance.mayBeSymptom && localInstance.checks.every(({ verdict }) => verdict !== 'ok');
+    shownCondition(localInstance).mayBeSymptom &&
+    localInstance.checks.every(({ verdict }) => verdict !== 'ok');
   const isBroken =
     localInstance.verdict === 'degraded' && (failsAllChecks || showsDirectFault(localInstance));
   return isBroken ? { service: name, node: instance.node } : localOrServiceBlocker(instance, name, verdicts);
@@ -218,7 +223,7 @@ export const blockerOf = (
   dependencyOrder: DependencyOrder,
   verdicts: VerdictsSoFar,
 ): Blocker | undefined => {
-  if (!instance.mayBeSymptom) return undefined;
+  if (instance.verdict === 'ok' || !shownCondition(instance).mayBeSymptom) return undefined;
   if (dependencyOrder.isDiscovered && instance.unit !== undefined && wasKilled(instance.unit))
     return undefined;
   const suspected = suspectedDependencies(instance, dependencyOrder);

@@ -5,6 +5,7 @@
  * unit that sets a service up, and an instance's `missingStep` names the step that it lacks. Pure.
  */
 
+import { shownCondition } from '../../model/health-conditions.ts';
 import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import {
@@ -18,10 +19,10 @@ import {
   snapshotIfFresh,
   unitIn,
 } from '../../model/unit-state.ts';
-import { reasonCell } from '../reasons/text.ts';
 import { REJOIN_MS, showsDirectFault } from './blocked.ts';
 import type { EvaluatedInstance } from './evaluate-instance.ts';
 import type { EvaluationInput, NodeContext } from './evaluation-input.ts';
+import { withCondition } from './with-condition.ts';
 
 const isStartingFirstTime = (unit: UnitFacts): boolean => hasJob(unit) && unit.activeEnterMs === undefined;
 
@@ -102,17 +103,13 @@ const isStoppedDuringStep = (
   });
 };
 
-const asWaiting = (instance: EvaluatedInstance): EvaluatedInstance => {
-  const reason = { kind: 'awaits-boot', because: instance.reason } as const;
-  return {
-    ...instance,
+const asWaiting = (instance: EvaluatedInstance): EvaluatedInstance =>
+  withCondition({ ...instance, overdue: false }, 'boot', {
+    ...shownCondition(instance),
     verdict: 'starting',
-    reason,
-    label: reasonCell(reason),
+    reason: { kind: 'awaits-boot', because: instance.reason },
     hasTimeToStart: true,
-    overdue: false,
-  };
-};
+  });
 
 /**
  * Gives the verdict `starting` to the instances that have never passed their checks, as long as other units boot.

@@ -9,6 +9,7 @@ import type { CheckFacts, ClusterHealth, InstanceState } from '../../model/clust
 import type { ListeningSocket, UnitDiagnostics } from '../../model/diagnostics.ts';
 import type { PortHolder } from '../../model/follow-up-schema.ts';
 import { followUpOn } from '../../model/follow-ups.ts';
+import { passesChecks } from '../../model/health-conditions.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { isSshUp, oncePerCluster, suspectInstances } from '../../model/lookup.ts';
 import { isLoopback, partnersOf, SSH_PORT } from '../../model/partners.ts';
@@ -31,10 +32,11 @@ export const failingChecks = ({ checks }: InstanceState, { facts }: ClusterHealt
   checks.flatMap(({ id, verdict }) => (verdict === 'ok' ? [] : (facts.checks.get(id) ?? [])));
 
 /** The instance's unit is failing, or is up while its checks or its processes show a fault. */
-export const needsDiagnostics = ({ verdict, unit, degradedBy }: InstanceState): boolean =>
-  unit !== undefined &&
-  degradedBy === undefined &&
-  (isFailing(unit) || (isUp(unit) && ['down', 'degraded', 'blocked'].includes(verdict)));
+export const needsDiagnostics = (instance: InstanceState): boolean => {
+  const { verdict, unit } = instance;
+  if (unit === undefined || (verdict !== 'ok' && passesChecks(instance))) return false;
+  return isFailing(unit) || (isUp(unit) && ['down', 'degraded', 'blocked'].includes(verdict));
+};
 
 /** The diagnostics of the instance's present fault; undefined if they are of another run, or too old. */
 export const unitDiagnosticsOf = (

@@ -1,9 +1,7 @@
 /**
  * Evaluates one instance (one service on one node) from its own facts, before its peers and dependencies are
- * considered. The verdict is reached in three stages, each of which lists its rules in order:
- * 1. `evaluateChecksAndUnit`: the health checks decide. If they get no answer, systemd's state of the unit says why.
- * 2. `verdictFromAllFacts`: other evidence, such as a full disk, replaces that verdict where it explains more.
- * 3. `evaluateSingleUnit`: a healthy verdict becomes unknown if the answers are outdated, and may else get a warning.
+ * considered. `evaluateChecksAndUnit` gives the condition of its checks: if they get no answer, systemd's state of the
+ * unit says why. The `ASSESSORS` add the other conditions, and `model/health-conditions.ts` combines them.
  *
  * A check is `passing`, `degraded` (its answer is wrong or slow), `silent` (repeatedly no answer), `pending` (too few
  * failures to decide), `unseen` (never polled) or `stale` (not polled for too long). Pure.
@@ -12,6 +10,7 @@
 import { nodeTimeAt } from '../../facts/node-clock.ts';
 import { isUnreachable } from '../../model/checks/failures.ts';
 import type { CheckFacts, InstanceState } from '../../model/cluster.ts';
+import { type Aspect, type Conditions, shownCondition } from '../../model/health-conditions.ts';
 import { unitNotes, unreadableNote } from '../../model/load-faults.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import { note, type Reason } from '../../model/reason.ts';
@@ -21,7 +20,6 @@ import { fastestCheckIntervalMs } from '../../model/topology/check-schedule.ts';
 import { isSystemOrJob } from '../../model/topology/graph.ts';
 import { hasSeveralUnits, unitsOf } from '../../model/topology/service-units.ts';
 import type { Service, ServiceName } from '../../model/topology.ts';
-import type { InternalFault } from '../../model/unit-internals.ts';
 import {
   awaitsActivation,
   elapsedOnNode,
@@ -43,15 +41,23 @@ import {
 import { reasonCell, reasonText } from '../reasons/text.ts';
 import { withLostBackends } from './backends.ts';
 import { type EvaluatedCheck, evaluateCheck } from './check-verdict.ts';
-import { type InstanceInput, type InstanceVerdict, joinChecks, plainVerdict } from './evaluation-input.ts';
+import {
+  type Assessor,
+  type InstanceInput,
+  type InstanceVerdict,
+  joinChecks,
+  plainVerdict,
+} from './evaluation-input.ts';
 import { faultyStep } from './failed-steps.ts';
-import { innerReadingOf, withInnerFault } from './internal-faults.ts';
+import { assessDisk } from './host-faults.ts';
+import { assessPrograms, innerReadingOf } from './internal-faults.ts';
 import { isConnectionRefused, type Membership, membershipOf } from './membership.ts';
 import { outdatedResponseAgeMs } from './outdated-responses.ts';
-import { evaluateProcess, withProcessStats } from './process-stats.ts';
+import { assessPeers, assessProcess, evaluateProcess } from './process-stats.ts';
 import { evaluateIfStarting, healthyRunStartMs, verdictBeforeFirstSnapshot } from './startup-grace.ts';
-import { withStepFault } from './step-faults.ts';
+import { assessBootStep } from './step-faults.ts';
 import { evaluateUnit, stoppingReason, unitContradictionOf } from './unit-verdict.ts';
+import { withCondition } from './with-condition.ts';
 
 /** Marks a check as unanswered because its unit is down. */
 const asSilenced = ({ state }: EvaluatedCheck): EvaluatedCheck => ({
@@ -107,7 +113,6 @@ const withoutReplacementGap = (input: InstanceInput, check: EvaluatedCheck): Eva
 
 /** An instance's state with the extra fields that later stages of the evaluation need. */
 export type EvaluatedInstance = Omit<InstanceState, 'sinceMs' | 'downSinceMs'> &
-  Pick<InstanceVerdict, 'mayBeSymptom' | 'hasTimeToStart'> &
   Pick<Membership, 'roleSeenMs' | 'mayBeSteppingDown'> & {
     readonly disconnectedServices: readonly ServiceName[];
     /** How long its unit has been active, ms; undefined when systemd did not report it. */
@@ -246,7 +251,7 @@ const evaluateChecksAndUnit = (
     const mayBeSymptom =
       (hasWrongResponse || !failing.some(isConnectionRefused)) &&
       failing.every((check) => check.mayBeSymptom);
-    return { verdict: 'degraded', reason, mayBeSymptom, hasTimeToStart: false };
+    return { verdict: 'degraded', reason, mayBeSymptom };
   }
   return evaluateWithoutResponses(input, results, unit);
 };
@@ -270,30 +275,6 @@ const okLabel = (
   if (job && !awaitsActivation(unit)) return 'idle';
   // The job's timer may not have elapsed since the boot.
   return isTriggeredOneshot(unit) && unit.inactiveEnterMs ? 'done' : 'on call';
-};
-
-/**
- * Blames the disk if the instance's data is on one that is full or read-only: that explains more than an exit code, a
- * timeout or an error message. Passing checks do not write, so the instance is degraded even then.
- */
-const withDiskFault = (
-  { nodeContext, service }: InstanceInput,
-  baseVerdict: InstanceVerdict,
-  unit: UnitFacts | undefined,
-): InstanceVerdict => {
-  const fault = nodeContext.hostFaults
-    .filter((one) => 'mount' in one)
-    .find(({ kind, services }) => kind !== 'filling' && services.includes(service.name));
-  if (fault === undefined) return baseVerdict;
-  const reason = { kind: 'host', fault } as const;
-  const isDown = baseVerdict.verdict === 'down' && unit !== undefined;
-  if (isDown && isFailing(unit)) return { ...baseVerdict, reason };
-  if (fault.isDeliberate) return baseVerdict;
-  if (baseVerdict.verdict === 'ok') return plainVerdict('degraded', reason);
-  const hangs = isDown && isUp(unit) && !nodeContext.allTimedOut;
-  return hangs || (baseVerdict.verdict === 'degraded' && baseVerdict.mayBeSymptom)
-    ? { ...baseVerdict, reason }
-    : baseVerdict;
 };
 
 /** A warning about a healthy instance, the most urgent one first; usually undefined. */
@@ -338,23 +319,39 @@ const isOnlySilent = (
   unit: UnitFacts | undefined,
 ): boolean => !results.some((check) => respondsUnhealthy(input, check)) && !unitVerdictOf(input, unit);
 
-/** Refines the verdict from the checks. Each rule receives the verdict of the one before, and may replace it. */
-const verdictFromAllFacts = (
+/** The assessors that need only the instance's own facts. Each is in the file of its subject. */
+const ASSESSORS: readonly (readonly [Aspect, Assessor])[] = [
+  ['bootStep', assessBootStep],
+  ['programs', assessPrograms],
+  ['disk', assessDisk],
+  ['peers', assessPeers],
+  ['process', assessProcess],
+];
+
+/** The conditions of an instance on its own facts, apart from their age. */
+const conditionsOf = (
   input: InstanceInput,
   results: readonly EvaluatedCheck[],
   unit: UnitFacts | undefined,
-  innerFault: InternalFault | undefined,
-): InstanceVerdict => {
+  notAfterMs: number | undefined,
+): Conditions => {
   const { reachable, power, isUndecided } = input.nodeContext;
-  if (!reachable) return plainVerdict('unknown', { kind: 'node-unreachable', ...(power && { power }) });
   const fromChecks = evaluateChecksAndUnit(input, results, unit);
-  const afterBootSteps = withStepFault(input, fromChecks, unit);
-  // `isUndecided`: the node's silence may still turn out to be a fault of the console's own network.
-  if (isUndecided && afterBootSteps.verdict !== 'ok' && isOnlySilent(input, results, unit))
-    return plainVerdict('unknown', { kind: 'rechecking' });
-  const afterInnerFault = withInnerFault(afterBootSteps, innerFault);
-  const afterDiskFault = withDiskFault(input, afterInnerFault, unit);
-  return withProcessStats(input, afterDiskFault, unit);
+  const isOk = fromChecks.verdict === 'ok';
+  const checks = isOk
+    ? plainVerdict('ok', fromChecks.reason ?? warningOf(input, unit, notAfterMs))
+    : fromChecks;
+  const conditions: { -readonly [Name in keyof Conditions]: Conditions[Name] } = { checks };
+  for (const [aspect, assess] of ASSESSORS) {
+    const condition = assess(input, unit, checks);
+    if (condition !== undefined) conditions[aspect] = condition;
+  }
+  if (!reachable)
+    conditions.reachability = plainVerdict('unknown', { kind: 'node-unreachable', ...(power && { power }) });
+  // The node's silence may still turn out to be a fault of the console's own network.
+  else if (isUndecided && !isOk && isOnlySilent(input, results, unit))
+    conditions.reachability = plainVerdict('unknown', { kind: 'rechecking' });
+  return conditions;
 };
 
 const earliestCertificateExpiryMs = (facts: readonly CheckFacts[]): number | undefined => {
@@ -378,32 +375,28 @@ const evaluateSingleUnit = (input: InstanceInput): EvaluatedInstance => {
   });
   const unit = unitIn(snapshotIfFresh(input.snapshot, nowMs), service.unit);
   const results = withLostBackends(input, unit, probeResults);
-  const { role: titleRole, fault } = innerReadingOf(input, unit);
-  const verdictIgnoringAge = verdictFromAllFacts(input, results, unit, fault);
-  const outdatedAgeMs = verdictIgnoringAge.verdict === 'ok' ? outdatedResponseAgeMs(input) : undefined;
-  const result =
-    outdatedAgeMs === undefined
-      ? verdictIgnoringAge
-      : plainVerdict('unknown', { kind: 'stale', ageMs: displayedAgeMs(outdatedAgeMs) });
-  const isOk = result.verdict === 'ok';
-  const latencyMs = highest(facts.flatMap(({ last }) => (last?.ok ? Math.round(last.phases.totalMs) : [])));
+  const { role: titleRole } = innerReadingOf(input, unit);
   const notAfterMs = earliestCertificateExpiryMs(facts);
+  const conditions = conditionsOf(input, results, unit, notAfterMs);
+  const { verdict, reason, stoppedWith, missingStep }: InstanceVerdict = shownCondition({ conditions });
+  const isOk = verdict === 'ok';
+  const outdatedAgeMs = isOk ? outdatedResponseAgeMs(input) : undefined;
+  const latencyMs = highest(facts.flatMap(({ last }) => (last?.ok ? Math.round(last.phases.totalMs) : [])));
   const polledChecks = probeResults.filter((check) => check.status !== 'unseen');
 
   const newestPollMs = highest(facts.flatMap(({ last }) => last?.atMs ?? []));
   const intervalMs = fastestCheckIntervalMs(service, options);
-  const membership = membershipOf(input, result.verdict, facts, results);
-  return {
+  const membership = membershipOf(input, verdict, facts, results);
+  const instance: EvaluatedInstance = {
     id,
     service: service.name,
     node,
-    verdict: result.verdict,
-    label: isOk ? okLabel(service, unit, latencyMs) : reasonCell(result.reason),
-    reason: isOk ? (result.reason ?? warningOf(input, unit, notAfterMs)) : result.reason,
-    mayBeSymptom: result.mayBeSymptom,
-    hasTimeToStart: result.hasTimeToStart,
+    conditions,
+    verdict,
+    label: isOk ? okLabel(service, unit, latencyMs) : reasonCell(reason),
+    reason,
     unreachable: !nodeContext.reachable && !nodeContext.isUndecided,
-    overdue: nodeContext.allTimedOut && result.verdict === 'down' && unit !== undefined && isUp(unit),
+    overdue: nodeContext.allTimedOut && verdict === 'down' && isUp(unit),
     stale:
       outdatedAgeMs !== undefined ||
       (polledChecks.length > 0 && polledChecks.every((check) => check.status === 'stale')),
@@ -413,19 +406,26 @@ const evaluateSingleUnit = (input: InstanceInput): EvaluatedInstance => {
     latencyMs,
     certificateNotAfterMs: notAfterMs,
     unit,
-    stoppedWith: result.stoppedWith,
-    missingStep: result.missingStep,
+    stoppedWith,
+    missingStep,
     ageMs:
       outdatedAgeMs ??
       (newestPollMs && Math.floor(Math.max(0, nowMs - newestPollMs) / intervalMs) * intervalMs),
     wasNeverEnabled: wasNeverEnabled(unit, input.previous?.wasNeverEnabled),
-    healthyRunStartMs: unit && healthyRunStartMs(input, unit, verdictIgnoringAge.verdict === 'ok'),
+    healthyRunStartMs: unit && healthyRunStartMs(input, unit, isOk),
     upMs: unit && input.snapshot && elapsedOnNode(input.snapshot, unit.activeEnterMs, nowMs),
     ...membership,
     // A role in the process titles takes precedence over one that a check reports.
-    memberRole: titleRole && result.verdict !== 'down' ? titleRole : membership.memberRole,
+    memberRole: titleRole && verdict !== 'down' ? titleRole : membership.memberRole,
     fixedRole: titleRole ? FIXED_ROLES[titleRole] : input.previous?.fixedRole,
   };
+  return outdatedAgeMs === undefined
+    ? instance
+    : withCondition(
+        instance,
+        'age',
+        plainVerdict('unknown', { kind: 'stale', ageMs: displayedAgeMs(outdatedAgeMs) }),
+      );
 };
 
 /**
@@ -453,6 +453,10 @@ export const evaluateInstance = (input: InstanceInput): EvaluatedInstance => {
   if (worst === undefined || representative === worst || !hasClearVerdict) return instance;
   const first = { unit: worst.unit.unit, because: worst.unitVerdict?.reason };
   const reason: Reason = { kind: 'units', down: failing.length, total: units.length, first };
-  const verdict = instance.verdict === 'ok' ? 'degraded' : instance.verdict;
-  return { ...instance, verdict, reason, label: reasonCell(reason), unit: worst.unit };
+  const { mayBeSymptom } = shownCondition(instance);
+  return withCondition({ ...instance, unit: worst.unit }, 'units', {
+    verdict: 'degraded',
+    reason,
+    mayBeSymptom,
+  });
 };

@@ -28,7 +28,7 @@ import type { EvaluationInput, NodeContext } from './evaluation-input.ts';
 import { frontFailingEverywhere } from './front-checks.ts';
 import { clustersAmong } from './group-reports.ts';
 import { lastRunsOf } from './last-runs.ts';
-import { localFaultsByPlacement, withLocalFault } from './local-faults.ts';
+import { localFaultCondition, localFaultsByPlacement } from './local-faults.ts';
 import { withMissingPrimary } from './missing-primary.ts';
 import { withNextStart } from './next-start.ts';
 import { placedOf, withPlacement, withRetired } from './placed-services.ts';
@@ -38,6 +38,7 @@ import { evaluateQuorum, newestLeader } from './quorum.ts';
 import { withReplicaStates } from './replication.ts';
 import { evaluateService, type ServiceVerdict } from './rollup.ts';
 import { withSplit } from './split.ts';
+import { withCondition } from './with-condition.ts';
 
 /**
  * When an instance that is down last worked, ms; 0 if never. Without checks, this is one poll interval before its unit
@@ -76,7 +77,7 @@ const withDependencies = (
     if (isOnlyDegraded) return { ...instance, blockedBy };
     const isGuess = dependencyOrder.guessedNeeds.includes(blockedBy.service);
     const reason = { kind: 'blocked', by: blockedBy.service, ...(isGuess && { isGuess }) } as const;
-    return { ...instance, verdict: 'blocked', label: 'blocked', reason, blockedBy };
+    return withCondition({ ...instance, blockedBy }, 'dependency', { verdict: 'blocked', reason });
   }
   if (instance.verdict !== 'ok') return instance;
   const downRequirement = dependencyOrder.requires.find(
@@ -84,7 +85,10 @@ const withDependencies = (
   );
   return downRequirement === undefined
     ? instance
-    : { ...instance, reason: note(`ok, but ${downRequirement} is down`) };
+    : withCondition(instance, 'dependency', {
+        verdict: 'ok',
+        reason: note(`ok, but ${downRequirement} is down`),
+      });
 };
 
 /** "on node02, by Pacemaker". */
@@ -216,7 +220,7 @@ export const evaluateServices = (
   });
   const withLocalFaults = standalone.map((instance, index) => {
     const fault = localFaults.get(index);
-    return fault === undefined ? instance : withLocalFault(instance, fault);
+    return withCondition(instance, 'localFault', fault && localFaultCondition(instance, fault));
   });
   const instances = withBootGrace(input, contexts, withLocalFaults);
   const serviceLastWorkedMs = (name: ServiceName): number => {

@@ -8,17 +8,17 @@ import type { BalancerReading } from '../../model/backends.ts';
 import type {
   CheckFacts,
   ClockReading,
-  ClusterHealth,
   EvaluationOptions,
-  InstanceState,
   ObservedCluster,
   StepState,
   StoppedWithDependency,
   Verdict,
 } from '../../model/cluster.ts';
+import type { Condition } from '../../model/health-conditions.ts';
 import type { HostFault } from '../../model/host.ts';
 import type { CheckId, InstanceId, NodeName } from '../../model/inventory.ts';
-import type { NodeUnits } from '../../model/observation.ts';
+import type { InstanceMemory, Memory } from '../../model/memory-schema.ts';
+import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
 import type { ProcessFault } from '../../model/process-stats.ts';
 import type { PowerTransition, Reason } from '../../model/reason.ts';
 import type { Service, ServiceName, UnitName } from '../../model/topology.ts';
@@ -28,8 +28,8 @@ import type { EvaluatedCheck } from './check-verdict.ts';
 export type EvaluationInput = ObservedCluster & {
   /** Wall time of the evaluation, ms. */
   readonly nowMs: number;
-  /** The previous evaluation. Unchanged parts keep their timestamps and remain the same objects. */
-  readonly previous?: ClusterHealth | undefined;
+  /** What the previous evaluation has remembered. */
+  readonly previous?: Memory | undefined;
   /** The facts are hypothetical: there will be no further poll, so silence is evaluated at once. */
   readonly isHypothetical?: true;
 };
@@ -98,16 +98,11 @@ export type InstanceInput = {
   readonly options: EvaluationOptions;
   readonly nowMs: number;
   /** The same instance in the previous evaluation. */
-  readonly previous: InstanceState | undefined;
+  readonly previous: InstanceMemory | undefined;
 };
 
-export type InstanceVerdict = {
-  readonly verdict: Verdict;
-  readonly reason: Reason | undefined;
-  /** A failing dependency may be the cause of this failure. */
-  readonly mayBeSymptom: boolean;
-  /** The instance is starting and has time left, so a dependency that is also starting does not block it. */
-  readonly hasTimeToStart: boolean;
+/** The condition of the checks, or of a boot step. */
+export type InstanceVerdict = Condition & {
   /** Set if the unit stopped together with a unit that it requires, and was not started again with that one. */
   readonly stoppedWith?: StoppedWithDependency;
   /** The first-boot step that the instance lacks. */
@@ -115,12 +110,7 @@ export type InstanceVerdict = {
 };
 
 /** A verdict that no dependency can explain. */
-export const plainVerdict = (verdict: Verdict, reason?: Reason): InstanceVerdict => ({
-  verdict,
-  reason,
-  mayBeSymptom: false,
-  hasTimeToStart: false,
-});
+export const plainVerdict = (verdict: Verdict, reason?: Reason): Condition => ({ verdict, reason });
 
 /** Combines the reasons of an instance's failing checks into one. `total` is the number of all its checks. */
 export const joinChecks = (failing: readonly EvaluatedCheck[], total: number): Reason | undefined => {
@@ -129,3 +119,13 @@ export const joinChecks = (failing: readonly EvaluatedCheck[], total: number): R
   const { name, reason: because } = first.state;
   return { kind: 'checks', checks: failing.length, total, first: { name, because } };
 };
+
+/**
+ * Assesses one aspect of an instance on its own facts; undefined if there is nothing to report. `unit` is undefined
+ * without a recent snapshot. `checks` is the condition of the health checks and the unit.
+ */
+export type Assessor = (
+  input: InstanceInput,
+  unit: UnitFacts | undefined,
+  checks: Condition,
+) => Condition | undefined;

@@ -8,6 +8,7 @@ import type { StepState } from '../../model/cluster.ts';
 import { MAX_FAILED_UNITS } from '../../model/collector-results.ts';
 import type { HostFacts } from '../../model/host.ts';
 import { loadFault } from '../../model/load-faults.ts';
+import type { NodeMemory } from '../../model/memory-schema.ts';
 import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
 import { unitSet } from '../../model/topology/service-units.ts';
 import type { Service, ServiceName, Step, Topology, UnitName } from '../../model/topology.ts';
@@ -100,7 +101,7 @@ const evaluateStep = (
 export const problemStepsOf = (
   topology: Topology,
   snapshot: NodeUnits | undefined,
-  previousSteps: readonly StepState[],
+  previousSteps: NodeMemory['steps'],
   nowMs: number,
 ): readonly StepState[] =>
   topology.firstBoot.steps.flatMap((step): StepState | [] => {

@@ -21,7 +21,8 @@ import type {
 import { isWithin, mountAbove } from '../../model/mounts.ts';
 import { dataFolder } from '../../model/topology/graph.ts';
 import type { Service } from '../../model/topology.ts';
-import { isUp } from '../../model/unit-state.ts';
+import { isFailing, isUp } from '../../model/unit-state.ts';
+import type { Assessor } from './evaluation-input.ts';
 
 const FILLING_HORIZON_MS = 2 * 3_600_000;
 const HOUR_MS = 3_600_000;
@@ -205,3 +206,20 @@ export const hostFaultsOf = (
 /** The instance still runs, and keeps its data on a disk that accepts no writes. */
 export const runsOnFaultyDisk = ({ verdict, reason, unit }: InstanceState): boolean =>
   reason?.kind === 'host' && takesNoWrites(reason.fault) && (verdict === 'degraded' || isUp(unit));
+
+/**
+ * The instance's data are on a disk that is full or read-only. That explains more than an exit code, a timeout or an
+ * error message. Passing checks do not write, so the instance is degraded even then, unless the disk is meant to be so.
+ */
+export const assessDisk: Assessor = ({ nodeContext, service }, unit, checks) => {
+  const fault = nodeContext.hostFaults
+    .filter((one) => 'mount' in one)
+    .find(({ kind, services }) => kind !== 'filling' && services.includes(service.name));
+  if (fault === undefined) return undefined;
+  const reason = { kind: 'host', fault } as const;
+  const hasFailed = unit !== undefined && isFailing(unit);
+  if (fault.isDeliberate)
+    return { verdict: 'ok', reason, mayExplain: hasFailed && checks.verdict === 'down' };
+  const hangs = isUp(unit) && !nodeContext.allTimedOut;
+  return { verdict: 'degraded', reason, mayExplain: hasFailed || hangs || checks.verdict === 'degraded' };
+};

@@ -10,7 +10,7 @@ import type { UnitFacts } from '../../model/observation.ts';
 import type { InternalFault, Program, TitleReading } from '../../model/unit-internals.ts';
 import { isUp } from '../../model/unit-state.ts';
 import { containerFault, projectFault } from './containers.ts';
-import type { InstanceInput, InstanceVerdict } from './evaluation-input.ts';
+import type { Assessor, InstanceInput } from './evaluation-input.ts';
 
 const PROBLEM_TEXTS: Readonly<Partial<Record<Program['state'], string>>> = {
   failed: 'has failed and is not restarted',
@@ -93,15 +93,15 @@ export const innerReadingOf = (
   return { role: unitReadings[0]?.role, fault };
 };
 
-/** Makes a healthy instance degraded by a fault inside its unit. That fault also explains more than a failing check. */
-export const withInnerFault = (
-  baseVerdict: InstanceVerdict,
-  fault: InternalFault | undefined,
-): InstanceVerdict => {
-  const { verdict, mayBeSymptom } = baseVerdict;
-  const failsChecks = mayBeSymptom && (verdict === 'degraded' || verdict === 'down');
-  if (fault === undefined || !(verdict === 'ok' || failsChecks)) return baseVerdict;
-  const reason = { kind: 'internal-fault', fault } as const;
-  // The fault may be a symptom, because a worker also crashes when its database is down.
-  return { ...baseVerdict, verdict: failsChecks ? verdict : 'degraded', reason, mayBeSymptom: true };
+/** The fault inside the unit. It may be a symptom, because a worker also crashes when its database is down. */
+export const assessPrograms: Assessor = (input, unit) => {
+  const { fault } = innerReadingOf(input, unit);
+  return (
+    fault && {
+      verdict: 'degraded',
+      reason: { kind: 'internal-fault', fault },
+      mayBeSymptom: true,
+      mayExplain: true,
+    }
+  );
 };

@@ -8,6 +8,7 @@
 import { isRejectingConnections } from '../../facts/health-response.ts';
 import type { ClusterFacts } from '../../model/cluster.ts';
 import { type Group, groupsOf } from '../../model/collections.ts';
+import type { Condition } from '../../model/health-conditions.ts';
 import { loadFault } from '../../model/load-faults.ts';
 import type { ProbeFailureKind } from '../../model/observation.ts';
 import type { LocalFaultKind } from '../../model/reason.ts';
@@ -244,11 +245,8 @@ export const localFaultsByPlacement = (input: Input): ReadonlyMap<number, LocalF
   return faultByIndex;
 };
 
-/** Corrects an instance for a fault on our side: it is `ok` if its answers are merely slow, else `unknown`. */
-export const withLocalFault = (instance: EvaluatedInstance, fault: LocalFaultKind): EvaluatedInstance => ({
-  ...instance,
+/** With a fault on our side, an instance is `ok` if its answers are merely slow, and otherwise `unknown`. */
+export const localFaultCondition = ({ reason }: EvaluatedInstance, fault: LocalFaultKind): Condition => ({
   verdict: fault === 'slow' ? 'ok' : 'unknown',
-  reason: { kind: 'local-fault', fault, because: instance.reason },
-  mayBeSymptom: false,
-  hasTimeToStart: false,
+  reason: { kind: 'local-fault', fault, because: reason },
 });

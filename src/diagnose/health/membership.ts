@@ -5,6 +5,7 @@
 
 import { interpretResponse } from '../../facts/health-response.ts';
 import type { CheckFacts, InstanceState, MemberRole } from '../../model/cluster.ts';
+import type { InstanceMemory } from '../../model/memory-schema.ts';
 import type { Service } from '../../model/topology.ts';
 import { isVotelessRole } from '../../model/votes.ts';
 import type { EvaluatedCheck } from './check-verdict.ts';
@@ -36,7 +37,7 @@ export const lastRole = (facts: readonly CheckFacts[]): MemberRole | undefined =
  */
 const roleSince = (
   { memberRole, clusterSize, roleSeenMs }: Pick<Membership, 'memberRole' | 'clusterSize' | 'roleSeenMs'>,
-  previous: InstanceState | undefined,
+  previous: InstanceMemory | undefined,
 ): number | undefined => {
   const isSame = previous?.memberRole === memberRole && previous?.clusterSize === clusterSize;
   if (!isSame || previous?.roleSinceMs === undefined) return roleSeenMs;

@@ -15,6 +15,7 @@ import type { EvaluatedInstance } from './evaluate-instance.ts';
 import type { EvaluationInput } from './evaluation-input.ts';
 import { upstreamOf } from './group-reports.ts';
 import { hasBootGrace } from './power.ts';
+import { withCondition } from './with-condition.ts';
 
 /** An automatic failover may take this long to promote a replica, or to demote the former primary, ms. */
 export const FAILOVER_MS = 30_000;
@@ -79,11 +80,15 @@ export const withMissingPrimary = (
   const { isLoop } = primaries.missing;
   return members.map((member): EvaluatedInstance => {
     if (member.memberRole === undefined) return member;
-    const upstream = isLoop && member.verdict === 'ok' ? upstreamOf(member, members, input) : undefined;
-    if (upstream === undefined) return { ...member, lacksPrimary: true };
+    const upstream = isLoop ? upstreamOf(member, members, input) : undefined;
     const label = 'no primary';
-    const reason = note(`follows ${upstream.name}, which is a replica too`, { label, short: label });
-    return { ...member, lacksPrimary: true, verdict: 'degraded', label, reason };
+    const reason =
+      upstream && note(`follows ${upstream.name}, which is a replica too`, { label, short: label });
+    return withCondition(
+      { ...member, lacksPrimary: true },
+      'primary',
+      reason && { verdict: 'degraded', reason },
+    );
   });
 };
 

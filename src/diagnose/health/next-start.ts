@@ -15,6 +15,7 @@ import type { Change } from '../../model/node-changes.ts';
 import type { Reason, ReasonOf } from '../../model/reason.ts';
 import { hasFailedToStart, isDisabled, isUp, wasKilled } from '../../model/unit-state.ts';
 import { isNotStartedAtBoot } from './placed-services.ts';
+import { type Assessed, withCondition } from './with-condition.ts';
 
 type Member = Pick<InstanceState, 'service' | 'node' | 'verdict' | 'reason' | 'unit'>;
 
@@ -121,7 +122,10 @@ export const predictedStartFailure = (
 };
 
 /** Adds a warning to each healthy member of one service that would not start again. */
-export const withNextStart = <T extends Member>(members: readonly T[], facts: ClusterFacts): readonly T[] => {
+export const withNextStart = <T extends Member & Assessed>(
+  members: readonly T[],
+  facts: ClusterFacts,
+): readonly T[] => {
   if (facts.manifest.size === 0 && !members.some(({ unit }) => unit && isDisabled(unit))) return members;
   const units = members.flatMap(({ unit }) => unit ?? []);
   // If the unit is disabled on all nodes, a cluster manager such as Pacemaker presumably starts it.
@@ -139,6 +143,6 @@ export const withNextStart = <T extends Member>(members: readonly T[], facts: Cl
     const reason: Reason | undefined =
       predictedStartFailure(facts, member, members, failedMembers) ??
       (isSkippedAtBoot ? { kind: 'unit-note', how: 'disabled' } : undefined);
-    return reason === undefined ? member : { ...member, reason };
+    return withCondition(member, 'nextStart', reason && { verdict: 'ok', reason });
   });
 };

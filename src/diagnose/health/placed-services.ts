@@ -8,7 +8,7 @@
  */
 
 import { localTimeAt } from '../../facts/node-clock.ts';
-import type { ClusterFacts, InstanceState } from '../../model/cluster.ts';
+import type { ClusterFacts, InstanceState, Verdict } from '../../model/cluster.ts';
 import { managerOn, runsManager } from '../../model/cluster-managers.ts';
 import type { ManagedPlacement } from '../../model/cluster-schema.ts';
 import { isContainer } from '../../model/containers.ts';
@@ -34,11 +34,11 @@ import {
   isUp,
   unitIn,
 } from '../../model/unit-state.ts';
-import { reasonCell } from '../reasons/text.ts';
 import { isNotServing } from './check-verdict.ts';
 import type { EvaluatedInstance } from './evaluate-instance.ts';
 import type { EvaluationInput } from './evaluation-input.ts';
 import { earlierRuns, ranUntilShutdown } from './last-runs.ts';
+import { withCondition } from './with-condition.ts';
 
 /** Nodes are polled at different moments, so a service that moves may seem to run twice for this long, ms. */
 const OVERLAP_MS = 5000;
@@ -186,7 +186,7 @@ export const placedOf = (
   const isNeverStartedAtBoot =
     installed.length > 0 && installed.every(({ node, unit }) => isNotStartedAtBoot(facts, node, unit));
   // A service that is being retired node by node does not become a placed one when a single copy is left.
-  const isRetiring = instances.some(({ id }) => previous?.instances.get(id)?.reason?.kind === 'retired');
+  const isRetiring = instances.some(({ id }) => previous?.instances.get(id)?.isRetired);
   if (manager === undefined && (!isNeverStartedAtBoot || isRetiring)) return undefined;
 
   const { nodes: previousNodes = earlierNodesOf(input, service, instances), isSingle = false } =
@@ -199,17 +199,8 @@ export const placedOf = (
   return updatePlacement(input, placement, { installed, running, manager });
 };
 
-const withVerdict = (
-  instance: EvaluatedInstance,
-  verdict: EvaluatedInstance['verdict'],
-  reason: Reason,
-): EvaluatedInstance => ({
-  ...instance,
-  verdict,
-  reason,
-  label: reasonCell(reason),
-  mayBeSymptom: false,
-});
+const withPlacementCondition = (instance: EvaluatedInstance, verdict: Verdict, reason: Reason) =>
+  withCondition(instance, 'placement', { verdict, reason });
 
 /** The instances to blame if too few copies run: the first of four lists that is not empty. */
 const expectedToRun = (
@@ -240,15 +231,19 @@ export const withPlacement = (
   const hasEnoughCopies = runningCount >= Math.max(1, nodes.length);
   return instances.map((instance) => {
     if (copies.includes(instance.node))
-      return withVerdict(instance, 'degraded', { kind: 'duplicate', nodes: copies });
+      return withPlacementCondition(instance, 'degraded', { kind: 'duplicate', nodes: copies });
     if (!isDown(instance)) return instance;
     if (hasEnoughCopies || !blamed.includes(instance))
-      return { ...withVerdict(instance, 'ok', { kind: 'standby' }), checks: [], stale: false };
+      return { ...withPlacementCondition(instance, 'ok', { kind: 'standby' }), checks: [], stale: false };
     if (runningCount > 0 || instance.reason?.kind !== 'stopped') return instance;
     const placingManager = manager ?? managerOn(facts.units.get(instance.node));
     return placingManager === undefined
       ? instance
-      : withVerdict(instance, 'down', { kind: 'stopped', how: 'unplaced', manager: placingManager });
+      : withPlacementCondition(instance, 'down', {
+          kind: 'stopped',
+          how: 'unplaced',
+          manager: placingManager,
+        });
   });
 };
 
@@ -262,8 +257,7 @@ const containerRetirement = ({ previous, nowMs }: EvaluationInput, member: Evalu
   if (!isMissing(unit)) return undefined;
   const before = previous?.instances.get(id);
   const isLongGone =
-    before?.reason?.kind === 'retired' ||
-    (before?.verdict === 'down' && nowMs - before.sinceMs > REMOVED_SERVER_MS);
+    before?.isRetired || (before?.verdict === 'down' && nowMs - before.sinceMs > REMOVED_SERVER_MS);
   // If the checks pass, a container of another name has taken over its port.
   return checks.length === 0 || verdict === 'ok' || isLongGone ? 'removed' : undefined;
 };
@@ -360,6 +354,11 @@ export const withRetired = (
     if (retirement === undefined) return member;
     const isStillNeeded = failingCallers.some(({ node }) => remaining.length === 0 || node === member.node);
     if (isStillNeeded) return member;
-    return { ...withVerdict(member, 'ok', { kind: 'retired', how: retirement }), checks: [], stale: false };
+    return {
+      ...withPlacementCondition(member, 'ok', { kind: 'retired', how: retirement }),
+      checks: [],
+      stale: false,
+      isRetired: true,
+    };
   });
 };

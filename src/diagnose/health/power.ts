@@ -13,6 +13,7 @@ import { isUnreachable } from '../../model/checks/failures.ts';
 import type { CheckFacts, ClusterFacts, EvaluationOptions, NodeState } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { sshFailureOf } from '../../model/lookup.ts';
+import type { NodeMemory } from '../../model/memory-schema.ts';
 import type { NodeUnits, SshFailureKind, SshState } from '../../model/observation.ts';
 import type { PowerTransition, Reason } from '../../model/reason.ts';
 import { scheduleOf } from '../../model/topology/check-schedule.ts';
@@ -155,7 +156,7 @@ export const powerOf = (
   connection: SshState | undefined,
   options: EvaluationOptions,
   nowMs: number,
-  previous: NodeState | undefined,
+  previous: NodeMemory | undefined,
 ): Pick<NodeState, 'power' | 'refusingSinceMs'> => {
   const evidence = powerEvidenceOf(checks, snapshot, connection, options, nowMs, previous?.power);
   if (evidence === 'stopping') return { power: evidence };

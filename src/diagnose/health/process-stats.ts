@@ -11,12 +11,7 @@ import type { UnitFacts } from '../../model/observation.ts';
 import { portsOf } from '../../model/topology/graph.ts';
 import type { Service } from '../../model/topology.ts';
 import { hasLostMainProcess, hasProcesses, isUp } from '../../model/unit-state.ts';
-import {
-  type InstanceInput,
-  type InstanceVerdict,
-  type NodeContext,
-  plainVerdict,
-} from './evaluation-input.ts';
+import { type Assessor, type InstanceVerdict, type NodeContext, plainVerdict } from './evaluation-input.ts';
 
 type UnansweredConnection = { readonly from: NodeName; readonly port: number };
 
@@ -87,25 +82,19 @@ const worksInPart = (
   return hasLostMainProcess(unit) && hasProcesses(unit) && verdictFromChecks !== 'down';
 };
 
-/** Replaces the verdict of a running unit if its main process has a fault, or else if other nodes cannot connect. */
-export const withProcessStats = (
-  { nodeContext, service }: InstanceInput,
-  baseVerdict: InstanceVerdict,
-  unit: UnitFacts | undefined,
-): InstanceVerdict => {
-  if (unit === undefined || !isUp(unit) || !nodeContext.reachable) return baseVerdict;
-  const processVerdict = evaluateProcess(nodeContext, unit);
-  const { verdict } = baseVerdict;
-  if (processVerdict !== undefined)
-    return worksInPart(service, unit, processVerdict, verdict)
-      ? { ...processVerdict, verdict: 'degraded' }
-      : processVerdict;
+export const assessProcess: Assessor = ({ nodeContext, service }, unit, checks) => {
+  const fault = unit && isUp(unit) ? evaluateProcess(nodeContext, unit) : undefined;
+  return unit && fault && worksInPart(service, unit, fault, checks.verdict)
+    ? { ...fault, verdict: 'degraded' }
+    : fault;
+};
+
+export const assessPeers: Assessor = ({ nodeContext, service }, unit) => {
   const unanswered = nodeContext.unanswered.find((one) => one.service === service.name);
-  if (unanswered === undefined || !['ok', 'degraded', 'down'].includes(verdict)) return baseVerdict;
-  const { from, port } = unanswered;
-  return plainVerdict(verdict === 'ok' ? 'degraded' : verdict, {
+  if (unanswered === undefined || !isUp(unit)) return undefined;
+  return plainVerdict('degraded', {
     kind: 'unreachable-from-peers',
-    from,
-    port,
+    from: unanswered.from,
+    port: unanswered.port,
   });
 };

@@ -16,6 +16,7 @@
 
 import { isCausedByPeer, statusFaultOf } from '../../facts/health-response.ts';
 import type { QuorumFault, QuorumState } from '../../model/cluster.ts';
+import { votingCondition } from '../../model/health-conditions.ts';
 import { reportsRoles } from '../../model/topology/replication.ts';
 import type { Service } from '../../model/topology.ts';
 import { isVoter, isVoting, leadsOrFollows, votesAmong } from '../../model/votes.ts';
@@ -26,6 +27,7 @@ import { BOOT_MS, isBooting } from './power.ts';
 export type Member = Pick<
   EvaluatedInstance,
   | 'node'
+  | 'conditions'
   | 'verdict'
   | 'reason'
   | 'unreachable'
@@ -38,7 +40,7 @@ export type Member = Pick<
   | 'unit'
   | 'mayBeSteppingDown'
 > &
-  Partial<Pick<EvaluatedInstance, 'checks' | 'degradedBy'>>;
+  Partial<Pick<EvaluatedInstance, 'checks'>>;
 
 /** The votes that a group of `expected` members needs: a majority. */
 export const votesNeeded = (expected: number): number => Math.floor(expected / 2) + 1;
@@ -312,27 +314,16 @@ const withPowerOnGrace = (
   return { status: starting.length > 0 ? 'forming' : 'unknown', begunAfterMs };
 };
 
-/** These reasons make a member degraded although its checks pass. */
-const FAULTS_OUTSIDE_CHECKS: readonly (string | undefined)[] = [
-  'unreachable-from-peers',
-  'host',
-  'process',
-  'internal-fault',
-];
-
 /**
  * The member works, which counts as a vote if no check reports roles. A member that only refuses clients, or that is
  * unhealthy only because of another member, still works in this sense.
  */
-export const isWorking = ({
-  verdict,
-  reason,
-  checks,
-  degradedBy,
-}: Pick<Member, 'verdict' | 'reason' | 'checks' | 'degradedBy'>): boolean => {
-  if (verdict === 'ok' || degradedBy !== undefined || reason?.kind === 'slow') return true;
-  const passesChecks = checks?.every((check) => check.verdict === 'ok') === true;
-  if (verdict === 'degraded' && FAULTS_OUTSIDE_CHECKS.includes(reason?.kind) && passesChecks) return true;
+export const isWorking = (member: Pick<Member, 'conditions' | 'verdict' | 'reason'>): boolean => {
+  const { reason } = member;
+  if (votingCondition(member).verdict === 'ok' || reason?.kind === 'slow') return true;
+  // A process that works in part may still lead its group.
+  if (member.verdict === 'degraded' && reason?.kind === 'process')
+    return member.conditions.checks.verdict === 'ok';
   const hasSingleFault = reason?.kind !== 'checks' || reason.checks === 1;
   return hasSingleFault && (statusFaultOf(reason)?.rejectsClients === true || isCausedByPeer({ reason }));
 };
@@ -340,7 +331,7 @@ export const isWorking = ({
 /**
  * The members with the roles by which they are counted: if no check reports roles, each working member is a follower.
  */
-export const withRoles = <T extends Pick<Member, 'verdict' | 'reason' | 'memberRole' | 'checks'>>(
+export const withRoles = <T extends Pick<Member, 'conditions' | 'verdict' | 'reason' | 'memberRole'>>(
   service: Service,
   members: readonly T[],
 ): readonly T[] =>

@@ -11,12 +11,14 @@
  */
 
 import { fieldsOf, responseValues } from '../../model/checks/kinds.ts';
-import type { ClusterFacts, ClusterHealth, ReplicaState } from '../../model/cluster.ts';
+import type { ClusterFacts, ReplicaState } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
+import type { Memory } from '../../model/memory-schema.ts';
 import { note } from '../../model/reason.ts';
 import { hasFieldWithRole } from '../../model/topology/replication.ts';
 import type { Service } from '../../model/topology.ts';
 import type { EvaluatedInstance } from './evaluate-instance.ts';
+import { withCondition } from './with-condition.ts';
 
 /** With this lag or more, a replica no longer counts as `current`, ms. */
 const CURRENT_MS = 3000;
@@ -53,18 +55,15 @@ const statusWithoutEvidence = (previousState: ReplicaState | undefined): Replica
 /** A position that the leader had at `atMs`, and that the replica, then at `from`, must reach. Stored as `owes`. */
 type Goal = NonNullable<ReplicaState['owes']>;
 
-/** `isRepeated`: the previous evaluation saw the same answer. */
-type ReplicaProgress = Progress & { readonly isRepeated: boolean };
-
 /** A replica with a constant lag reaches every goal eventually. Only a goal reached in time changes its status. */
 const isGoalReachedLate = (previousStatus: ReplicaState['status'], lagMs: number): boolean =>
   previousStatus !== 'current' && lagMs >= (previousStatus === 'behind' ? BEHIND_MS : 2 * CURRENT_MS);
 
 /** Whether this replica seems to be the one whose connection the leader lacks, because its position stands still. */
-const seemsDisconnected = (replica: ReplicaProgress, leader: Progress, goal: Goal): boolean => {
+const seemsDisconnected = (replica: Progress, leader: Progress, goal: Goal): boolean => {
   // A replica with all data may have connected just after the leader's poll, so the leader must be polled again.
   const mayHaveJustConnected = replica.position >= goal.position && leader.atMs <= goal.atMs;
-  const hasNewAnswer = !replica.isRepeated && replica.atMs > goal.atMs;
+  const hasNewAnswer = replica.atMs > Math.max(goal.atMs, goal.fromMs ?? 0);
   return !mayHaveJustConnected && hasNewAnswer && replica.position === goal.from;
 };
 
@@ -73,7 +72,7 @@ const seemsDisconnected = (replica: ReplicaProgress, leader: Progress, goal: Goa
  * its goal, or it is still short of that goal.
  */
 const evaluateReplica = (
-  replica: ReplicaProgress,
+  replica: Progress,
   leader: Progress,
   areAllConnected: boolean,
   previousState: ReplicaState | undefined,
@@ -86,7 +85,12 @@ const evaluateReplica = (
   if (hasReached(leader)) return { status: statusIfOnTime };
 
   const { status: previousStatus = 'new', owes: goal } = previousState ?? {};
-  const nextGoal = { position: leader.position, atMs: leader.atMs, from: replica.position };
+  const nextGoal = {
+    position: leader.position,
+    atMs: leader.atMs,
+    from: replica.position,
+    fromMs: replica.atMs,
+  };
   if (goal === undefined)
     return { status: previousStatus === 'current' ? statusIfOnTime : previousStatus, owes: nextGoal };
 
@@ -119,14 +123,13 @@ const replicaStateOf = (
   member: EvaluatedInstance,
   { leader, leaderProgress, areAllConnected, divergedNode }: ReplicationGroup,
   facts: ClusterFacts,
-  previous: ClusterHealth | undefined,
+  previous: Memory | undefined,
 ): ReplicaState => {
   const previousState = previous?.instances.get(member.id)?.replica;
   const progress = member.memberRole === 'follower' ? progressOf(member, facts) : undefined;
   const isComparable = progress !== undefined && leaderProgress !== undefined;
-  const isRepeated = previous !== undefined && progressOf(member, previous.facts)?.atMs === progress?.atMs;
   const lag = isComparable
-    ? evaluateReplica({ ...progress, isRepeated }, leaderProgress, areAllConnected, previousState)
+    ? evaluateReplica(progress, leaderProgress, areAllConnected, previousState)
     : { status: statusWithoutEvidence(previousState) };
   const missesWrites = lag.status === 'behind' || member.verdict === 'down' || member.unreachable;
   const hasCaughtUp =
@@ -144,10 +147,11 @@ const withReplicaState = (
   leader: EvaluatedInstance | undefined,
 ): EvaluatedInstance => {
   if (replica.status !== 'behind' || leader === undefined) return { ...member, replica };
-  const { memberRole: _, ...withoutRole } = member;
-  if (member.verdict !== 'ok') return { ...withoutRole, replica };
   const reason = note(`replica lacks writes of ${leader.node}`, { label: 'behind' });
-  return { ...withoutRole, replica, verdict: 'degraded', label: 'behind', reason };
+  return withCondition({ ...member, memberRole: undefined, replica }, 'replication', {
+    verdict: 'degraded',
+    reason,
+  });
 };
 
 /**
@@ -159,7 +163,7 @@ export const withReplicaStates = (
   service: Service,
   members: readonly EvaluatedInstance[],
   facts: ClusterFacts,
-  previous: ClusterHealth | undefined,
+  previous: Memory | undefined,
 ): readonly EvaluatedInstance[] => {
   if (!hasFieldWithRole(service, 'position')) return members;
   const [leader, secondLeader] = members.filter(({ memberRole }) => memberRole === 'leader');

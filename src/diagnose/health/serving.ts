@@ -5,13 +5,17 @@
  */
 
 import type { InstanceState } from '../../model/cluster.ts';
+import { hasNoFault } from '../../model/health-conditions.ts';
 import { isUp } from '../../model/unit-state.ts';
 import { isRefusing } from './check-verdict.ts';
 
 /** Whether the instance can be relied on to serve while another one is down. A mere warning does not prevent that. */
-export const canTakeOver = ({ verdict, degradedBy, reason, unit }: InstanceState): boolean =>
-  !unit?.container?.isBeingReplaced &&
-  (verdict === 'ok' || degradedBy === 'warning' || (verdict === 'degraded' && reason?.kind === 'slow'));
+export const canTakeOver = (instance: InstanceState): boolean => {
+  const { conditions, verdict, reason, unit } = instance;
+  const isOnlySlow =
+    verdict === 'degraded' && reason?.kind === 'slow' && !conditions.work && !conditions.group;
+  return !unit?.container?.isBeingReplaced && (hasNoFault(instance) || isOnlySlow);
+};
 
 /** Whether the instance is known to serve no requests, so that its interruption takes nothing from users. */
 export const doesNoWork = (instance: InstanceState): boolean => {

@@ -1,10 +1,9 @@
 /**
  * Finds a split in a replicated group: members that are each healthy, but contradict each other. Either several
- * claim to be the leader, or they report different sizes or ids of the group. The members in doubt are displayed as
- * degraded, while the vote count and their dependents use their own verdict. Pure.
+ * claim to be the leader, or they report different sizes or ids of the group. Pure.
  */
 
-import type { InstanceState, ServiceState, SplitKind, Verdict } from '../../model/cluster.ts';
+import type { ServiceState } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { note, type Reason } from '../../model/reason.ts';
 import {
@@ -14,7 +13,10 @@ import {
   type Sizes,
   separateClustersText,
 } from '../reasons/group-text.ts';
-import { reasonCell } from '../reasons/text.ts';
+import { type Assessed, withCondition } from './with-condition.ts';
+
+/** How members of a group contradict each other: several claim to lead, or they report different sizes or ids. */
+type SplitKind = 'two-leaders' | 'sizes' | 'clusters';
 
 /**
  * `nodes`: the members whose answers are in doubt. `sizes`: the group size that each member reports; empty for two
@@ -84,28 +86,16 @@ export const remainingSplitText = (service: ServiceState | undefined): string =>
     : `sizes still differ: ${distinctSizes(split.sizes.values()).slice(0, MAX_LISTED_SIZES).join(', ')}`;
 };
 
-type MemberState = Pick<InstanceState, 'node' | 'verdict' | 'label' | 'reason' | 'split'>;
-
-/**
- * Marks the healthy members whose answers contradict their group as degraded. Dependents and the vote count still use
- * `verdictIgnoringSplit`. Returns the same array when there is no split.
- */
-export const withSplit = <T extends MemberState>(
+/** Gives the members whose answers contradict their group the condition `group`. */
+export const withSplit = <T extends Assessed & { readonly node: NodeName }>(
   members: readonly T[],
   service: ServiceState,
 ): readonly T[] => {
-  const split = splitIn(service);
-  if (split === undefined) return members;
-  const { kind, nodes, sizes } = split;
-  return members.map((member): T => {
-    if (member.verdict !== 'ok' || !nodes.includes(member.node)) return member;
+  const { nodes, sizes } = splitIn(service) ?? {};
+  if (nodes === undefined || sizes === undefined) return members;
+  return members.map((member) => {
+    if (!nodes.includes(member.node)) return member;
     const reason: Reason = splitBrainReason(service) ?? { kind: 'odd-size', nodes: [member.node], sizes };
-    return { ...member, verdict: 'degraded', label: reasonCell(reason), reason, split: kind };
+    return withCondition(member, 'group', { verdict: 'degraded', reason });
   });
 };
-
-/** The instance's own verdict, without regard to what the other members of its group answer. */
-export const verdictIgnoringSplit = ({
-  verdict,
-  split,
-}: Pick<InstanceState, 'verdict' | 'split'>): Verdict => (split === undefined ? verdict : 'ok');

@@ -100,7 +100,6 @@ const delayedStartVerdict = (
   verdict: isLateStart(service, unit, elapsedMs) ? 'late' : 'starting',
   reason: startingReason(service, elapsedMs),
   mayBeSymptom: true,
-  hasTimeToStart: false,
 });
 
 /** Evaluates an active unit whose failed polls date from before it became active, or from its first moments. */

@@ -12,13 +12,13 @@ import type { StepState } from '../../model/cluster.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import type { Reason } from '../../model/reason.ts';
 import { hasFailedToStart, isIdle, isInRestartLoop, isUp, unitIn } from '../../model/unit-state.ts';
-import type { InstanceInput, InstanceVerdict } from './evaluation-input.ts';
+import type { Assessor, InstanceInput, InstanceVerdict } from './evaluation-input.ts';
 import { blockingStep, faultyStep, heldStep } from './failed-steps.ts';
 
 /** Keeps the verdict, but gives the missing step as its reason and records that step's unit in `missingStep`. */
 const withUnmetStep = (
   { service, nodeContext }: InstanceInput,
-  baseVerdict: InstanceVerdict,
+  checks: InstanceVerdict,
   step: StepState,
 ): InstanceVerdict => {
   const blockingStepState = nodeContext.steps.find((other) => other.unit === step.by);
@@ -28,7 +28,7 @@ const withUnmetStep = (
       : step.reason;
   const missingWork = service.quorum !== undefined && step.service === service.name ? 'join' : 'setup';
   return {
-    ...baseVerdict,
+    ...checks,
     reason: { kind: 'unmet-step', missingStep: missingWork, step: { name: step.name, because } },
     missingStep: step.unit,
   };
@@ -61,24 +61,24 @@ const mayHaveClosedPorts = (input: InstanceInput, step: StepState, { type }: Uni
  */
 const withUnfinishedStep = (
   input: InstanceInput,
-  baseVerdict: InstanceVerdict,
+  checks: InstanceVerdict,
   unit: UnitFacts,
-): InstanceVerdict => {
+): InstanceVerdict | undefined => {
   const { steps, joining: servicesBeingSetUp } = input.nodeContext;
   const { name } = input.service;
   const step = faultyStep(steps, name) ?? heldStep(steps, name);
   if (step !== undefined) {
     // A step that hangs may wait for the end of a fault that the program itself names.
-    if (step.state === 'late' && statusFaultOf(baseVerdict.reason)?.remedy !== undefined) return baseVerdict;
+    if (step.state === 'late' && statusFaultOf(checks.reason)?.remedy !== undefined) return undefined;
     // A service that is not set up still answers, though wrongly. Silence needs more evidence against the step.
-    const mayExplain = baseVerdict.verdict === 'degraded' || mayHaveClosedPorts(input, step, unit);
-    return mayExplain ? withUnmetStep(input, baseVerdict, step) : baseVerdict;
+    const mayExplain = checks.verdict === 'degraded' || mayHaveClosedPorts(input, step, unit);
+    return mayExplain ? withUnmetStep(input, checks, step) : undefined;
   }
-  if (!servicesBeingSetUp.includes(name) || isInRestartLoop(unit)) return baseVerdict;
+  if (!servicesBeingSetUp.includes(name) || isInRestartLoop(unit)) return undefined;
   return {
-    ...baseVerdict,
+    ...checks,
     verdict: 'starting',
-    reason: { kind: 'starting', because: baseVerdict.reason },
+    reason: { kind: 'starting', because: checks.reason },
     hasTimeToStart: true,
   };
 };
@@ -87,14 +87,10 @@ const withUnfinishedStep = (
  * Blames a failing instance on a step that is not done. While a step of the service runs, and for a moment afterwards,
  * the instance counts as starting.
  */
-export const withStepFault = (
-  input: InstanceInput,
-  baseVerdict: InstanceVerdict,
-  unit: UnitFacts | undefined,
-): InstanceVerdict => {
-  const isFailing = baseVerdict.verdict === 'degraded' || baseVerdict.verdict === 'down';
-  if (!isFailing || !baseVerdict.mayBeSymptom || unit === undefined) return baseVerdict;
-  if (isUp(unit) && !hasFailedToStart(unit)) return withUnfinishedStep(input, baseVerdict, unit);
+export const assessBootStep: Assessor = (input, unit, checks) => {
+  const isFailing = checks.verdict === 'degraded' || checks.verdict === 'down';
+  if (!isFailing || !checks.mayBeSymptom || unit === undefined) return undefined;
+  if (isUp(unit) && !hasFailedToStart(unit)) return withUnfinishedStep(input, checks, unit);
   const step = hasNeverWorked(unit) ? blockingStep(input.nodeContext.steps, input.service) : undefined;
-  return step === undefined ? baseVerdict : withUnmetStep(input, baseVerdict, step);
+  return step === undefined ? undefined : withUnmetStep(input, checks, step);
 };

@@ -135,7 +135,7 @@ const evaluateStarting = (
   // The start of a program that has never been ready does not begin anew when systemd tries again.
   const isRetry = hasNeverBeenReady(unit) && isInAutomaticAttempt(unit);
   const isLate = isRetry || (elapsedMs !== undefined && isLateStart(service, unit, elapsedMs));
-  return { verdict: isLate ? 'late' : 'starting', reason, hasTimeToStart: false, mayBeSymptom: isLate };
+  return { verdict: isLate ? 'late' : 'starting', reason, mayBeSymptom: isLate };
 };
 
 /** Time until systemd's next attempt, ms, in whole seconds; undefined when unknown. */

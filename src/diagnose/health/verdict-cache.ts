@@ -5,9 +5,10 @@
  * the instances of a node have in common. The cache never changes a result.
  */
 
-import type { ClusterFacts, ClusterHealth, EvaluationOptions, InstanceState } from '../../model/cluster.ts';
+import type { ClusterFacts, ClusterHealth, InstanceState } from '../../model/cluster.ts';
 import { RESULT_NAMES } from '../../model/collector-results.ts';
 import type { InstanceId, Inventory, NodeName } from '../../model/inventory.ts';
+import type { Memory } from '../../model/memory-schema.ts';
 import { reuseEqualEntries, reuseIfEqual } from '../../model/structural-sharing.ts';
 import type { Placement, Placements } from '../../model/topology/placements.ts';
 import { isActivating, isStopping, SNAPSHOT_FRESH_MS, snapshotIfFresh } from '../../model/unit-state.ts';
@@ -71,16 +72,21 @@ type Results = {
 };
 
 type CacheEntry = Results & {
-  readonly atMs: number;
+  readonly health: ClusterHealth;
   readonly facts: ClusterFacts;
-  readonly options: EvaluationOptions;
   readonly placements: Placements;
 };
 
 const NO_RESULTS: Results = { contexts: [], standalone: [], members: [], instances: [] };
 
-/** The map is weak, so that an entry is freed together with the `ClusterHealth` that it belongs to. */
-const entries = new WeakMap<ClusterHealth, CacheEntry>();
+/** The map is weak, so that an entry is freed together with the evaluation that it belongs to. */
+const entries = new WeakMap<ClusterHealth | Memory, CacheEntry>();
+
+/** Lets an evaluation that begins with this memory reuse the results behind `health`. */
+export const keepResultsFor = (memory: Memory, health: ClusterHealth): void => {
+  const entry = entries.get(health);
+  if (entry !== undefined) entries.set(memory, entry);
+};
 
 /** True when the context stays the same until its node has new facts, whatever the time. */
 const isIndependentOfTime = (context: NodeContext): boolean => {
@@ -139,9 +145,11 @@ export const validUntilMs = (
  * is reused after a change of placements or options, or after the clock was set back.
  */
 export const cacheFor = (input: EvaluationInput, placements: Placements) => {
-  const { inventory, facts, options, nowMs, previous } = input;
-  const entry = previous && entries.get(previous);
-  const isUsable = entry?.placements === placements && entry.options === options && entry.atMs <= nowMs;
+  const { inventory, facts, options, nowMs } = input;
+  const entry = input.previous && entries.get(input.previous);
+  const previous = entry?.health;
+  const isUsable =
+    entry?.placements === placements && previous?.options === options && previous.atMs <= nowMs;
   const lastResults = isUsable ? entry : { ...NO_RESULTS, facts };
   const changedNodes = nodesWithNewFacts(inventory, lastResults.facts, facts);
   const hasNewFacts = ({ node, checks }: Placement): boolean =>
@@ -151,6 +159,9 @@ export const cacheFor = (input: EvaluationInput, placements: Placements) => {
       checks.some((id) => lastResults.facts.checks.get(id) !== facts.checks.get(id)));
 
   return {
+    /** The previous result, whose parts are reused if they are equal to the new ones. */
+    previous,
+
     /**
      * The context of a node. A new one that equals the last is replaced by it, so that the node's instances stay valid.
      */
@@ -192,7 +203,7 @@ export const cacheFor = (input: EvaluationInput, placements: Placements) => {
         : undefined,
 
     keep: (health: ClusterHealth, results: Results): void => {
-      entries.set(health, { ...results, atMs: nowMs, facts, options, placements });
+      entries.set(health, { ...results, health, facts, placements });
     },
   };
 };

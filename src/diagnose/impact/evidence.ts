@@ -6,6 +6,7 @@
 
 import { isCausedByPeer } from '../../facts/health-response.ts';
 import type { ClusterHealth, InstanceState, NodeState } from '../../model/cluster.ts';
+import { serves } from '../../model/health-conditions.ts';
 import {
   isNodeUnreachable,
   isSshUp,
@@ -19,10 +20,11 @@ import type { Service, ServiceName } from '../../model/topology.ts';
 import type { UnitTraffic } from '../../model/traffic.ts';
 import { unreachablePartnersOf } from '../health/diagnostics.ts';
 import { takesNoWrites } from '../health/host-faults.ts';
-import { verdictIgnoringSplit } from '../health/split.ts';
 import { type ServiceVerdicts, serviceImpactsOf } from './service-impact.ts';
 
-const isHealthy = (instance: InstanceState): boolean => verdictIgnoringSplit(instance) === 'ok';
+/** "No user impact" needs more than an instance that serves: even a warning leaves a doubt. */
+const isUntroubled = (one: InstanceState): boolean =>
+  serves(one) && !one.conditions.warning && !one.conditions.needs;
 
 /** The node has, or may have, a fault that no service's verdict shows. */
 const hasNodeLevelFault = ({ reason, hostFaults, failedUnits = [] }: NodeState): boolean =>
@@ -35,8 +37,7 @@ const hasFaultOutsideVerdicts = ({ topology, facts, nodes, instances }: ClusterH
       .get(node)
       ?.errors.some(({ unit, isNew }) => isNew && serviceByUnit(topology, unit)?.name === service);
   return (
-    [...nodes.values()].some(hasNodeLevelFault) ||
-    [...instances.values()].filter(isHealthy).some(logsNewErrors)
+    [...nodes.values()].some(hasNodeLevelFault) || [...instances.values()].filter(serves).some(logsNewErrors)
   );
 };
 
@@ -82,7 +83,7 @@ const isTakenOver = (
   const leaders = members.filter(({ memberRole }) => memberRole === 'leader');
   // A majority elects another leader in a moment. Any other change of the leader is an outage.
   const willElect = isForecast && usesMajorityVote && leaders.length === 0;
-  if (hasRoles && !willElect && !leaders.some(isHealthy)) return false;
+  if (hasRoles && !willElect && !leaders.some(isUntroubled)) return false;
   const isReplicatedGroup = usesMajorityVote || (quorum !== undefined && hasRoles);
   // Other instances replace each other only if the topology file says so.
   return isReplicatedGroup || mitigations.some(({ when }) => when === 'instances');
@@ -99,7 +100,8 @@ export const hasNoUserImpact = (state: ClusterHealth, affectedServices?: readonl
   const isForecast = affectedServices !== undefined;
   if (!isForecast && (hasFaultOutsideVerdicts(state) || !isRestSeenToWork(state))) return false;
   const impacts = serviceImpactsOf(state);
-  const unhealthyMembersOf = (name: ServiceName) => membersOf(state, name).filter((one) => !isHealthy(one));
+  const unhealthyMembersOf = (name: ServiceName) =>
+    membersOf(state, name).filter((one) => !isUntroubled(one));
   return topology.services.every((service) => {
     const { name } = service;
     const impact = impacts.get(name);

@@ -12,6 +12,7 @@ import type {
   RedundancyRisk,
   ServiceState,
 } from '../../model/cluster.ts';
+import { servingCondition } from '../../model/health-conditions.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { isNodeUnreachable, membersOf } from '../../model/lookup.ts';
 import type { Reason } from '../../model/reason.ts';
@@ -22,7 +23,7 @@ import type { Service, ServiceName, Topology } from '../../model/topology.ts';
 import { isVoter } from '../../model/votes.ts';
 import { isPrimaryLost, isRefusing, reportsRefusal } from '../health/check-verdict.ts';
 import { isFunctionLost } from '../health/rollup.ts';
-import { separatedNodesOf, verdictIgnoringSplit } from '../health/split.ts';
+import { separatedNodesOf } from '../health/split.ts';
 import { leadersLabel } from '../reasons/group-text.ts';
 import { joinWithCommas } from '../reasons/row.ts';
 import { reasonText } from '../reasons/text.ts';
@@ -57,12 +58,12 @@ export type ServiceImpact = {
 type Member = InstanceState & { readonly unreachable: boolean };
 
 /**
- * The instance answers all checks, perhaps slowly, and is degraded for another reason, such as its unit. With
- * `degradedBy: 'fault'`, a finding such as failing requests shows that it does not work in spite of its answers.
+ * The instance answers all checks, perhaps slowly, and is degraded for another reason, such as its unit. No finding
+ * shows that it fails at its work.
  */
 export const isDegradedButResponding = (member: InstanceState): boolean =>
   member.verdict === 'degraded' &&
-  member.degradedBy !== 'fault' &&
+  !member.conditions.work &&
   member.checks.every((check) => check.verdict === 'ok' || check.reason?.kind === 'slow');
 
 const isSlow = (member: Member): boolean =>
@@ -71,15 +72,6 @@ const isSlow = (member: Member): boolean =>
 /** A dependency blocks the instance, but some of its checks pass, as with a proxy that has lost one backend. */
 const isPartlyBlocked = ({ verdict, checks }: InstanceState): boolean =>
   verdict === 'blocked' && checks.some((check) => check.verdict === 'ok');
-
-/**
- * How well the instance does its work for callers. A warning does not change that. Neither does a dispute about the
- * leader (a split), because each side goes on working.
- */
-const workingVerdict = (instance: InstanceState): InstanceState['verdict'] => {
-  if (isPartlyBlocked(instance)) return 'degraded';
-  return instance.degradedBy === 'warning' ? 'ok' : verdictIgnoringSplit(instance);
-};
 
 const isUnavailable = (member: Member): boolean =>
   member.verdict === 'down' || member.verdict === 'blocked' || member.unreachable;
@@ -244,7 +236,7 @@ const serviceImpactOf = (
   if (state === undefined || state.instances.length === 0) return undefined;
   const members = membersOf(cluster, service.name).map((instance) => ({
     ...instance,
-    verdict: workingVerdict(instance),
+    verdict: isPartlyBlocked(instance) ? 'degraded' : servingCondition(instance).verdict,
     unreachable: isNodeUnreachable(cluster, instance.node),
   }));
   const unavailable = members.filter(

@@ -6,6 +6,7 @@
 import type { Cluster, ClusterHealth } from '../../model/cluster.ts';
 import type { Finding } from '../../model/finding.ts';
 import type { Incident } from '../../model/incident.ts';
+import type { Memory } from '../../model/memory-schema.ts';
 import { RELATED_CHECKS } from '../detectors/first-signs.ts';
 import { detectorOf } from '../detectors/list.ts';
 import { isSideIssue } from '../rank.ts';
@@ -15,7 +16,8 @@ import type { Tracked } from './track.ts';
 /** A kind of sign that no fault has followed is ignored for this long, ms. */
 const IGNORED_MS = 3_600_000;
 
-export const isFirstSign = (finding: Finding): boolean => detectorOf(finding).isUnconfirmed === true;
+export const isFirstSign = (finding: Pick<Finding, 'kind'>): boolean =>
+  detectorOf(finding).isUnconfirmed === true;
 
 /** Whether the header reports no problem that a sign could belong to. */
 const isQuiet = (findings: readonly Finding[], cluster: ClusterHealth): boolean =>
@@ -33,8 +35,8 @@ export const withFirstSign = (
   { findings, incident }: Tracked,
   signs: readonly Finding[],
   cluster: ClusterHealth,
-  previous: Cluster | undefined,
-): Pick<Cluster, 'findings' | 'dismissedSigns'> => {
+  previous: Memory | undefined,
+): Pick<Cluster, 'findings'> & Pick<Memory, 'dismissedSigns'> => {
   const dismissedSigns = previous?.dismissedSigns;
   if (!isQuiet(findings, cluster)) return { findings, dismissedSigns };
   const sign = signs
@@ -44,7 +46,8 @@ export const withFirstSign = (
         variant === RELATED_CHECKS || Math.abs(cluster.atMs - (dismissedSigns?.[variant] ?? 0)) >= IGNORED_MS,
     );
   if (sign !== undefined) return { findings: [sign, ...findings], dismissedSigns };
-  const { variant } = previous?.findings.find(isFirstSign) ?? {};
+  const variant =
+    previous?.firstFinding && isFirstSign(previous.firstFinding) && previous.firstFinding.variant;
   return {
     findings,
     dismissedSigns: variant ? { ...dismissedSigns, [variant]: cluster.atMs } : dismissedSigns,

@@ -6,7 +6,7 @@
 import { templateOf } from '../../logs/new-lines.ts';
 import type { Cluster, Headline } from '../../model/cluster.ts';
 import { type Finding, hasOnlyAnomaly } from '../../model/finding.ts';
-import { assessmentOf, instancesAmong } from '../../model/lookup.ts';
+import { instancesAmong } from '../../model/lookup.ts';
 import { detectorOf } from '../detectors/list.ts';
 import { isWorse } from '../health/rollup.ts';
 import { isDefinite, STRENGTH, strengthOf, strongestCause } from '../link/strength.ts';
@@ -117,7 +117,7 @@ const mayBeRelated = (shown: Cluster, next: Cluster): boolean => {
   const [one, other] = [shown.findings[0], next.findings[0]];
   if (!one?.services.length || !other?.services.length) return true;
   const calls = (caller: Finding, { services }: Finding): boolean =>
-    withDependencies(caller, assessmentOf(next)).some((name) => services.includes(name));
+    withDependencies(caller, next).some((name) => services.includes(name));
   return calls(one, other) || calls(other, one);
 };
 

@@ -10,6 +10,7 @@ import { pick } from '../../model/collections.ts';
 import { type Finding, hasSubject, subjectName } from '../../model/finding.ts';
 import { INCIDENT_CAUSE_FIELDS, type Incident } from '../../model/incident.ts';
 import { explainedBy, instancesAmong, instancesOn } from '../../model/lookup.ts';
+import type { Memory } from '../../model/memory-schema.ts';
 import { detectorOf } from '../detectors/list.ts';
 import { isBooting } from '../health/power.ts';
 import { claimOf } from '../link/claims.ts';
@@ -72,7 +73,7 @@ const withCauseKept = (
 
 /** Keeps a symptom in the headline against another description of the same failure that names no fault either. */
 export const withSymptomKept = (
-  shown: Finding | undefined,
+  shown: Memory['firstFinding'],
   findings: readonly Finding[],
 ): readonly Finding[] => {
   const [first] = findings;

@@ -2,6 +2,7 @@
 
 import type { ClusterHealth, InstanceState, QuorumState } from '../../model/cluster.ts';
 import { subjectShortName } from '../../model/finding.ts';
+import { ownCondition } from '../../model/health-conditions.ts';
 import { isNodeUnreachable, isUnhealthy, membersOf } from '../../model/lookup.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import { isVoter, leadsOrFollows } from '../../model/votes.ts';
@@ -24,11 +25,10 @@ const suggestsNoLeader = (reason: InstanceState['reason']): boolean =>
  * The member runs, but reports that it is unhealthy or has no leader, as any member does that reaches too few peers. A
  * request that needs a leader may hang meanwhile. A member that contradicts its group has a different fault.
  */
-const isWithoutPeers = ({ verdict, memberRole, checks, split }: InstanceState): boolean =>
-  verdict === 'degraded' &&
-  split === undefined &&
-  (memberRole === 'candidate' ||
-    checks.every((check) => check.verdict !== 'failing' || suggestsNoLeader(check.reason)));
+const isWithoutPeers = (member: InstanceState): boolean =>
+  ownCondition(member).verdict === 'degraded' &&
+  (member.memberRole === 'candidate' ||
+    member.checks.every((check) => check.verdict !== 'failing' || suggestsNoLeader(check.reason)));
 
 /** True if the member cannot be blamed yet, because the other members of its group have not been polled. */
 const awaitsPeerPolls = (instance: InstanceState, cluster: ClusterHealth): boolean =>

@@ -5,6 +5,7 @@
  */
 
 import { SILENCE } from '../../analyse/episodes.ts';
+import { errorsSince } from '../../analyse/error-tally.ts';
 import { isAboutBackend } from '../../logs/backend-events.ts';
 import { bestErrorMessage, errorLine } from '../../logs/deciding-line.ts';
 import {
@@ -294,8 +295,8 @@ const runStartMs = ({ node, unit }: InstanceState, { facts, atMs }: ClusterHealt
 /** The errors of running instances that were first logged while the console was watching, in the last `withinMs`. */
 export const newErrorPatterns = (cluster: ClusterHealth, withinMs = Infinity) => {
   const sinceMs = Math.max(cluster.facts.startedAtMs + WATCHED_MS, cluster.atMs - withinMs);
-  return withInstances(cluster, cluster.facts.logErrors, ({ patterns }) =>
-    patterns?.filter(({ firstMs }) => firstMs >= sinceMs),
+  return withInstances(cluster, cluster.facts.logErrors, ({ patterns = [] }) =>
+    errorsSince(patterns, sinceMs).filter(({ resumed }) => !resumed),
   );
 };
 

@@ -5,9 +5,9 @@
  */
 
 import { hostPort } from '../../model/checks/kinds.ts';
-import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
+import type { Cluster, ClusterHealth, DelayedInstance, InstanceState } from '../../model/cluster.ts';
 import type { Group } from '../../model/collections.ts';
-import { groupsOf } from '../../model/collections.ts';
+import { groupsOf, pick } from '../../model/collections.ts';
 import { DOCKER_UNITS } from '../../model/containers.ts';
 import type { Suspicion } from '../../model/focus.ts';
 import type { NodeName } from '../../model/inventory.ts';
@@ -144,30 +144,39 @@ export const hopsByAwaitedInstance = oncePerCluster((cluster) =>
   ),
 );
 
+/** The result of `waitStates`, for those who read an evaluation after it has ended. */
+export const delayedInstancesOf = (cluster: ClusterHealth): readonly DelayedInstance[] =>
+  [...waitStates(cluster)].map(([instance, { delay }]) => ({
+    ...pick(instance, 'id', 'service', 'node'),
+    isHarmful: delay.isHarmful,
+    isAwaited: hopsByAwaitedInstance(cluster).has(instance),
+    failsAtOnce: delay.source === 'errors',
+  }));
+
 /** The instances on the way of slow requests and their dependencies, by node. */
-const suspectsByNode = oncePerCluster((cluster) => {
-  const sampledStates = groupsOf([...waitStates(cluster)], ([{ service }]) => service).flatMap((group) =>
+const suspectsByNode = oncePerCluster((cluster: Cluster) => {
+  const samples = groupsOf(cluster.delayedInstances, ({ service }) => service).flatMap((group) =>
     group.slice(0, SAMPLED_INSTANCES),
   );
-  const suspects = sampledStates.flatMap(([slowInstance, { delay }]) => {
-    const dependencies = allDependencies(cluster.topology, slowInstance.service).flatMap((name) =>
-      membersOf(cluster, name).filter(
-        ({ node }, index) => node === slowInstance.node || index < SAMPLED_INSTANCES,
-      ),
+  const suspects = samples.flatMap((slow) => {
+    const dependencies = allDependencies(cluster.topology, slow.service).flatMap((name) =>
+      membersOf(cluster, name).filter(({ node }, index) => node === slow.node || index < SAMPLED_INSTANCES),
     );
-    return [slowInstance, ...dependencies].map((instance) => ({ instance, isHarmful: delay.isHarmful }));
+    return [instanceAt(cluster, slow) ?? [], dependencies]
+      .flat()
+      .map((instance) => ({ instance, isHarmful: slow.isHarmful }));
   });
   return Map.groupBy(suspects, ({ instance }) => instance.node);
 });
 
-export const suspicionOf = (cluster: ClusterHealth, node: NodeName): Suspicion => {
+export const suspicionOf = (cluster: Cluster, node: NodeName): Suspicion => {
   const suspects = suspectsByNode(cluster).get(node);
   if (suspects === undefined) return 'none';
   return suspects.some(({ isHarmful }) => isHarmful) ? 'harmful' : 'unusual';
 };
 
 /** The running units of a node that may hold up slow requests. The costly measurements are limited to them. */
-export const suspectUnitsOn = (cluster: ClusterHealth, node: NodeName): readonly UnitName[] => [
+export const suspectUnitsOn = (cluster: Cluster, node: NodeName): readonly UnitName[] => [
   ...new Set(
     suspectsByNode(cluster)
       .get(node)

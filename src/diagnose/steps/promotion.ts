@@ -12,7 +12,8 @@
 
 import { localTimeAt } from '../../facts/node-clock.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
-import { membersOf, passesChecks } from '../../model/lookup.ts';
+import { passesChecks } from '../../model/health-conditions.ts';
+import { membersOf } from '../../model/lookup.ts';
 import { type Safety, safe, unproved } from '../../model/planned-change.ts';
 import { sentenceList } from '../../model/text/phrases.ts';
 import { dependentsOf, serviceByName } from '../../model/topology/graph.ts';

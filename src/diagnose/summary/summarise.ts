@@ -8,6 +8,7 @@ import type { Finding } from '../../model/finding.ts';
 import { causesOf, instanceSubject, subjectName, suspectsOf } from '../../model/finding.ts';
 import type { Incident } from '../../model/incident.ts';
 import { maintenanceFor } from '../../model/maintenance-windows.ts';
+import type { Memory } from '../../model/memory-schema.ts';
 import { reuseIfEqual } from '../../model/structural-sharing.ts';
 import { worst } from '../health/rollup.ts';
 import { identifyIncident } from '../incident/identity.ts';
@@ -64,7 +65,7 @@ export const summarise = (
   incident: Incident | undefined,
   cluster: ClusterHealth,
   previous: Cluster | undefined,
-): Omit<Cluster, keyof ClusterHealth> => {
+): Omit<Cluster, keyof ClusterHealth | 'delayedInstances' | 'memory'> & Pick<Memory, 'series'> => {
   const previousById = new Map(previous?.findings.map((finding) => [finding.id, finding]));
   const findings = reuseIfEqual(
     previous?.findings,
@@ -89,13 +90,13 @@ export const summarise = (
   return {
     findings,
     incident: reuseIfEqual(
-      previous?.incident,
-      identifyIncident(previous?.incident, incident, verdict, cluster.atMs),
+      previous?.memory.incident,
+      identifyIncident(previous?.memory.incident, incident, verdict, cluster.atMs),
     ),
     verdict,
     headline: reuseIfEqual(previous?.headline, headline),
     causes: reuseIfEqual(previous?.causes, causes),
     warnings: reuseIfEqual(previous?.warnings, warnings),
-    series: reuseIfEqual(previous?.series, nextSeries(previous?.series ?? [], causes, cluster)),
+    series: reuseIfEqual(previous?.memory.series, nextSeries(previous?.memory.series ?? [], causes, cluster)),
   };
 };

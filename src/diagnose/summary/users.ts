@@ -14,13 +14,13 @@ import type {
 } from '../../model/cluster.ts';
 import type { Finding } from '../../model/finding.ts';
 import { causesOf, hasOnlyAnomaly } from '../../model/finding.ts';
+import { serves } from '../../model/health-conditions.ts';
 import { isNodeUnreachable, membersOf } from '../../model/lookup.ts';
 import { formatAge, formatClock } from '../../model/text/durations.ts';
 import { plural } from '../../model/text/phrases.ts';
 import { serviceByName, serviceTitle } from '../../model/topology/graph.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import { tightestQuorum } from '../health/rollup.ts';
-import { verdictIgnoringSplit } from '../health/split.ts';
 import { hasNoUserImpact } from '../impact/evidence.ts';
 import { isDegradedButResponding } from '../impact/service-impact.ts';
 import { asSentence, noImpactYetText, usersGuess, usersText } from '../impact/user-impact.ts';
@@ -53,7 +53,7 @@ const quorumHoldsText = ({ votes, expected, needed }: QuorumState): string =>
     : `Quorum holds, ${votes} of ${expected}, ${needed} needed.`;
 
 const isFailingPrimary = (member: InstanceState): boolean =>
-  member.fixedRole === 'primary' && verdictIgnoringSplit(member) !== 'ok';
+  member.fixedRole === 'primary' && !serves(member);
 
 /** Says how one service still works: its quorum holds, other instances work, or it still answers. */
 const serviceCapacityText = ({ name, quorum }: ServiceState, cluster: ClusterHealth): string => {
@@ -72,7 +72,7 @@ const serviceCapacityText = ({ name, quorum }: ServiceState, cluster: ClusterHea
     return 'The primary is affected, so writes may fail or hang.';
   if (members.every(({ reason, checks }) => reason?.kind === 'units' && checks.length === 0))
     return 'Its other units are running.';
-  if (members.every((one) => verdictIgnoringSplit(one) !== 'ok'))
+  if (!members.some(serves))
     return members.some((one) => isDegradedButResponding(one) && one.checks.length > 0)
       ? 'It still answers, but is degraded.'
       : `No instance of ${serviceTitle(cluster.topology, name)} is healthy: requests may fail.`;

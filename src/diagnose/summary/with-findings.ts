@@ -1,16 +1,18 @@
 /**
- * Adds the findings to the states of the instances. An instance may pass all its checks while its users' requests fail.
- * It has only one state all the same, which the tree, the plans, the forecasts and the reports read. Pure.
+ * Adds the findings to the conditions of the instances. An instance may pass all its checks while its users' requests
+ * fail. It has only one state all the same, which the tree, the plans, the forecasts and the reports read. Pure.
  */
 
 import type { ClusterHealth, InstanceState, LevelState } from '../../model/cluster.ts';
 import type { Finding } from '../../model/finding.ts';
+import type { Aspect } from '../../model/health-conditions.ts';
+import type { InstanceId } from '../../model/inventory.ts';
 import { instancesAmong } from '../../model/lookup.ts';
 import { reuseEqualEntries, reuseIfEqual } from '../../model/structural-sharing.ts';
 import { countVerdicts, isWorse } from '../health/rollup.ts';
+import { withCondition } from '../health/with-condition.ts';
 import { evaluateCapabilities } from '../impact/capabilities.ts';
-import { degradedDependants } from '../impact/dependants.ts';
-import { reasonCell } from '../reasons/text.ts';
+import { dependantLosses } from '../impact/dependants.ts';
 
 /** Whether the finding is a problem of its subjects that their health checks do not show. */
 const degradesSubjects = ({ role, verdict, reason, isUnexplained }: Finding): boolean => {
@@ -24,34 +26,30 @@ const degradesSubjects = ({ role, verdict, reason, isUnexplained }: Finding): bo
 const isAboutGroup = ({ subjects: [subject], reason }: Finding): boolean =>
   subject?.kind === 'service' && reason?.kind === 'warning';
 
-const severityOf = ({ role, reason }: Pick<Finding, 'role' | 'reason'>): 'fault' | 'warning' =>
-  role !== 'warning' || (reason?.kind === 'warning' && reason.isFailing) ? 'fault' : 'warning';
+const aspectOf = ({ role, reason }: Finding): Aspect =>
+  role !== 'warning' || (reason?.kind === 'warning' && reason.isFailing) ? 'work' : 'warning';
 
-const degradedSubjects = (health: ClusterHealth, finding: Finding): readonly InstanceState[] =>
-  instancesAmong(health, finding.subjects)
-    .filter(({ verdict }) => verdict === 'ok')
-    .map((instance) => ({
-      ...instance,
-      verdict: 'degraded',
-      degradedBy: severityOf(finding),
-      reason: finding.reason,
-      label: reasonCell(finding.reason),
-      sinceMs: finding.sinceMs,
-    }));
-
-/**
- * Returns the healthy instances that a finding or a lost dependency degrades. A fault counts first, then a lost
- * dependency, then a warning.
- */
+/** The instances that get a condition from a finding or a lost dependency. For each aspect, the first one counts. */
 const degradedInstances = (health: ClusterHealth, findings: readonly Finding[]): readonly InstanceState[] => {
-  const { warning = [], fault = [] } = Object.groupBy(findings.filter(degradesSubjects), severityOf);
-  const candidates = [
-    ...fault.flatMap((finding) => degradedSubjects(health, finding)),
-    ...degradedDependants(health, findings),
-    ...warning.flatMap((finding) => degradedSubjects(health, finding)),
+  const { work = [], warning = [] } = Object.groupBy(findings.filter(degradesSubjects), aspectOf);
+  const additionsOf = (finding: Finding) =>
+    instancesAmong(health, finding.subjects).map((instance) => ({
+      ...finding,
+      instance,
+      aspect: aspectOf(finding),
+    }));
+  const additions = [
+    ...work.flatMap(additionsOf),
+    ...dependantLosses(health, findings),
+    ...warning.flatMap(additionsOf),
   ];
-  const degraded = new Map<string, InstanceState>();
-  for (const instance of candidates) if (!degraded.has(instance.id)) degraded.set(instance.id, instance);
+  const degraded = new Map<InstanceId, InstanceState>();
+  for (const { instance: assessed, aspect, reason, sinceMs } of additions) {
+    const instance = degraded.get(assessed.id) ?? assessed;
+    if (instance.conditions[aspect] || !['ok', 'degraded'].includes(instance.verdict)) continue;
+    const next = withCondition(instance, aspect, { verdict: 'degraded', reason });
+    degraded.set(next.id, instance.verdict === 'ok' ? { ...next, sinceMs } : next);
+  }
   return [...degraded.values()];
 };
 

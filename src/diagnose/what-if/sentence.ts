@@ -67,8 +67,8 @@ const uncertainQuorums = ({ quorums }: StopEffects): readonly QuorumChange[] =>
 const alreadyLostQuorums = ({ quorums }: StopEffects): readonly QuorumChange[] =>
   quorums.filter(({ was, becomes }) => was === 'lost' && becomes === 'lost');
 
-const isWorking = ({ verdict, degradedBy }: InstanceState): boolean =>
-  verdict === 'ok' || (verdict === 'degraded' && degradedBy !== 'fault');
+const isWorking = ({ verdict, conditions }: InstanceState): boolean =>
+  verdict === 'ok' || (verdict === 'degraded' && !conditions.work);
 
 /** The remaining instances of each affected service of which only instances with a fault remain. */
 const onlyFaultySurvivors = ({
@@ -78,7 +78,7 @@ const onlyFaultySurvivors = ({
   affectedServices
     .map((service) => membersOf(during, service))
     .filter((members) => !members.some(isWorking))
-    .map((members) => members.filter(({ degradedBy }) => degradedBy === 'fault'))
+    .map((members) => members.filter(({ conditions }) => conditions.work))
     .filter((faulty) => faulty.length > 0);
 
 /**

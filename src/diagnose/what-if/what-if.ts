@@ -13,8 +13,9 @@ import type {
   InstanceState,
   QuorumState,
 } from '../../model/cluster.ts';
+import { servingCondition } from '../../model/health-conditions.ts';
 import { type ClusterNode, type InstanceId, instanceId, type NodeName } from '../../model/inventory.ts';
-import { assessmentOf, instancesOf, isNodeUnreachable, unitOn } from '../../model/lookup.ts';
+import { instancesOf, isNodeUnreachable, unitOn } from '../../model/lookup.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import {
   type Dependency,
@@ -45,7 +46,6 @@ import type { Service, ServiceName, Topology, UnitName } from '../../model/topol
 import { hasFailed, hasJob, isInactive, isMissing, isUp } from '../../model/unit-state.ts';
 import { assessHealth } from '../assess.ts';
 import { servesNobody } from '../health/rollup.ts';
-import { verdictIgnoringSplit } from '../health/split.ts';
 import { evaluateEffects } from '../impact/capabilities.ts';
 import { hasNoUserImpact } from '../impact/evidence.ts';
 import { withFindings } from '../summary/with-findings.ts';
@@ -144,7 +144,7 @@ const healthAfterStop = (cluster: Cluster, stopped: Stopped): ClusterHealth => {
     inventory,
     options,
     nowMs,
-    previous: assessmentOf(cluster),
+    previous: cluster.memory,
     isHypothetical: true,
   } as const;
   const propagated = new Set(lostServices(cluster));
@@ -191,8 +191,8 @@ const quorumChanges = (
 const lossesOf = (before: Cluster, during: ClusterHealth, { instances }: Stopped): readonly InstanceState[] =>
   [...during.instances.values()].filter((instance) => {
     const previousState = before.instances.get(instance.id);
-    const previousVerdict = previousState && verdictIgnoringSplit(previousState);
-    const verdict = verdictIgnoringSplit(instance);
+    const previousVerdict = previousState && servingCondition(previousState).verdict;
+    const { verdict } = servingCondition(instance);
     const workedBefore = previousVerdict === 'ok' || previousVerdict === 'degraded';
     // A candidate is only degraded, but can do no work without a leader.
     const stillWorks = verdict === 'ok' || (verdict === 'degraded' && instance.memberRole !== 'candidate');

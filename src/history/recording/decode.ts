@@ -12,6 +12,7 @@ import type { CheckFacts, Cluster, ClusterEvent, ClusterFacts, ConsoleLag } from
 import { evaluationOptionsSchema, eventSchema, lagSchema } from '../../model/cluster-schema.ts';
 import type { CheckTarget, Inventory } from '../../model/inventory.ts';
 import { inventorySchema } from '../../model/inventory-schema.ts';
+import type { Memory } from '../../model/memory-schema.ts';
 import type { NodeUnits, Observation, ProbeResult } from '../../model/observation.ts';
 import { observationSchema } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
@@ -33,12 +34,12 @@ import {
   validateShape,
 } from './parse.ts';
 import {
-  type EvaluationMemory,
   factsSchema,
   memorySchema,
   rolloutSchema,
   type StoredCheck,
   type StoredFacts,
+  type StoredMemory,
   type StoredRollout,
 } from './schema/facts.ts';
 import { decodeTimeZone, zoneSchema } from './zone.ts';
@@ -121,34 +122,11 @@ const decodeFacts = (
   };
 };
 
-/** Rebuilds a `Cluster` with only the fields that `evaluateCluster` reads from the previous evaluation. */
-const clusterFromMemory = (
-  { instances, services, nodes, series, incident, dismissedSigns }: EvaluationMemory,
-  emptyCluster: Cluster,
-): Cluster => ({
-  ...emptyCluster,
-  ...(series && { series }),
-  incident,
-  dismissedSigns,
-  instances: new Map(
-    instances.map((stored) => [
-      stored.id,
-      { ...stored, label: '', reason: undefined, stale: false, checks: [], insecure: false },
-    ]),
-  ),
-  services: new Map(services.map((stored) => [stored.name, { ...stored, reason: undefined, instances: [] }])),
-  nodes: new Map(
-    nodes.map((stored) => [
-      stored.name,
-      {
-        ...stored,
-        reason: undefined,
-        steps: stored.steps.map((step) => ({ ...step, reason: { kind: 'unseen' } })),
-        hostFaults: [],
-        connection: { state: 'none' },
-      },
-    ]),
-  ),
+const decodeMemory = ({ instances, services, nodes, ...memory }: StoredMemory): Memory => ({
+  ...memory,
+  instances: new Map(instances.map((instance) => [instance.id, instance])),
+  services: new Map(services.map((service) => [service.name, service])),
+  nodes: new Map(nodes.map((node) => [node.name, node])),
 });
 
 /** Returns the raw newest observation of each subject in the initial state. `start` must fit `initialStateSchema`. */
@@ -270,7 +248,7 @@ export const createFileDecoder = ([headerLine = '', stateLine = '']: readonly st
     inventory: { ...inventory, nodes: [] },
     facts: emptyFacts([], [], nowMs),
   });
-  const cluster = clusterFromMemory(memory, emptyCluster);
+  const cluster = { ...emptyCluster, memory: decodeMemory(memory) };
   const rollouts = applyStoredRollouts([], initialState.rollouts.toReversed(), actions.toReversed());
   const start: RecordedConsoleState = {
     ...observed,
@@ -286,8 +264,10 @@ export const createFileDecoder = ([headerLine = '', stateLine = '']: readonly st
     /** The state before the first moment. */
     start,
     /** Returns the previous evaluation for the moment that follows the last one read. */
-    previousEvaluation: (): Cluster =>
-      clusterFromMemory(validateShape(memorySchema, sanitiseJson(rawMemory)), emptyCluster),
+    previousEvaluation: (): Cluster => ({
+      ...emptyCluster,
+      memory: decodeMemory(validateShape(memorySchema, sanitiseJson(rawMemory))),
+    }),
     /** Must be called for each moment, oldest first, because each is stored as a delta. */
     read: (line: string): DecodedMoment => {
       const {

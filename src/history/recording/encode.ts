@@ -16,19 +16,9 @@ import type { Action } from '../../model/action.ts';
 import { maskedLine } from '../../model/actions/custom-command.ts';
 import { actionsOf, singlePlanOf } from '../../model/actions/rollouts.ts';
 import { serversOf } from '../../model/checks/kinds.ts';
-import type {
-  CheckFacts,
-  Cluster,
-  ClusterFacts,
-  ClusterHealth,
-  InstanceState,
-  NodeState,
-  PushedEvents,
-  ServiceState,
-} from '../../model/cluster.ts';
-import { pick } from '../../model/collections.ts';
+import type { CheckFacts, ClusterFacts, PushedEvents } from '../../model/cluster.ts';
 import type { CheckTarget } from '../../model/inventory.ts';
-import { assessmentOf } from '../../model/lookup.ts';
+import type { Memory } from '../../model/memory-schema.ts';
 import type {
   LogLine,
   NodeResults,
@@ -50,55 +40,16 @@ import {
   subjectOf,
   toStoredRollout,
 } from './moment.ts';
-import type { EvaluationMemory, StoredCheck } from './schema/facts.ts';
+import type { StoredCheck } from './schema/facts.ts';
 import { encodeTimeZone } from './zone.ts';
 
-const INSTANCE_FIELDS = [
-  'id',
-  'service',
-  'node',
-  'verdict',
-  'sinceMs',
-  'downSinceMs',
-  'memberRole',
-  'roleSinceMs',
-  'clusterSize',
-  'replica',
-  'healthyRunStartMs',
-  'wasNeverEnabled',
-] as const;
-type InstanceMemory = Pick<InstanceState, (typeof INSTANCE_FIELDS)[number]>;
-
-/** Picks the fields of an instance that the next evaluation reads. Reuses an equal `before`, which `deltaOf` skips. */
-const instanceMemory = (state: InstanceState, before: InstanceMemory | undefined): InstanceMemory =>
-  before && INSTANCE_FIELDS.every((name) => before[name] === state[name])
-    ? before
-    : pick(state, ...INSTANCE_FIELDS);
-
-const serviceMemory = (state: ServiceState) => ({
-  ...pick(state, 'name', 'verdict', 'sinceMs', 'quorum', 'lastLeader'),
-  ...pick(state, 'primaries', 'lastRuns', 'placed', 'missingDependency', 'blockedBy'),
+/** Stores each map of the memory as a list, because its entries have their keys. */
+const encodeMemory = ({ instances, services, nodes, ...memory }: Memory) => ({
+  instances: [...instances.values()],
+  services: [...services.values()],
+  nodes: [...nodes.values()],
+  ...memory,
 });
-
-const nodeMemory = (state: NodeState) => ({
-  ...pick(state, 'name', 'verdict', 'sinceMs', 'reachable', 'power', 'wokeMs', 'refusingSinceMs'),
-  steps: state.steps.map((step) => pick(step, 'name', 'unit', 'state', 'sinceMs')),
-});
-
-/** Picks the fields of an evaluation that the next evaluation reads. */
-const memoryOf = (
-  { instances, services, nodes }: ClusterHealth,
-  { series, incident, dismissedSigns }: Cluster,
-  before: readonly InstanceMemory[] = [],
-) =>
-  ({
-    instances: [...instances.values()].map((state, index) => instanceMemory(state, before[index])),
-    services: [...services.values()].map(serviceMemory),
-    nodes: [...nodes.values()].map(nodeMemory),
-    series,
-    incident,
-    dismissedSigns,
-  }) satisfies Record<keyof EvaluationMemory, unknown>;
 
 const EVENTS_KEPT = 100;
 const ACTIONS_KEPT = 20;
@@ -377,7 +328,7 @@ export const beginFile = (state: RecordedConsoleState) => {
   const encodeObservations = createObservationEncoder(state);
   const storedActions = new Map(actions.map((action) => [action.id, action]));
   const storedRollouts = new Map(rollouts.map((rollout) => [rollout.id, rollout]));
-  let memory = memoryOf(assessmentOf(cluster), cluster);
+  let memory = encodeMemory(cluster.memory);
   let { lag } = options;
 
   const header = { format: FORMAT, version: VERSION, topology, inventory, options };
@@ -417,7 +368,7 @@ export const beginFile = (state: RecordedConsoleState) => {
         const hasLagChanged = after.options.lag !== lag;
         lag = after.options.lag;
         const previousMemory = memory;
-        memory = memoryOf(assessmentOf(after.cluster), after.cluster, memory.instances);
+        memory = encodeMemory(after.cluster.memory);
         const memoryDelta = deltaOf(previousMemory, memory);
         const mustKeepOrder = wasSetBack(before.facts, observations);
         const { repeatedResults, repeatedSnapshots, entries } = encodeObservations(

@@ -1,6 +1,13 @@
 /** Reads the state that is compared before and after an action: listening ports, and the log and processes of units. */
 
+import { errorLogOf } from '../../analyse/error-tally.ts';
+import { reportsFailure } from '../../logs/error-line.ts';
+import { redactLogLine } from '../../logs/file-lines.ts';
+import { messageOf } from '../../logs/message.ts';
+import { recordsOf } from '../../logs/records.ts';
 import type { ListeningSocket } from '../../model/diagnostics.ts';
+import type { UnitInspection } from '../../model/inspection-schema.ts';
+import { withInvocations } from '../../model/invocations.ts';
 import type { LogLine } from '../../model/observation.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { shellOn } from '../collect/shell.ts';
@@ -11,22 +18,61 @@ import type { SshConnection } from '../ssh/types.ts';
 
 const LOG_QUERY = { withinMs: 7 * 86_400_000, lines: 500 };
 
-/** A part is undefined if the node did not answer it. `sockets`: of the whole node. `lines`: newest first. */
-export type Inspection = {
+/** A part is undefined if the node did not answer it. `lines` come oldest first. */
+export type RawInspection = {
   readonly sockets: readonly ListeningSocket[] | undefined;
   readonly lines: readonly LogLine[] | undefined;
-  /** The command lines of `mainPid` and its children, by pid. They may hold secrets: never show or keep them. */
-  readonly processes?: ReadonlyMap<number, string>;
+  /** The command lines of the main process and its children, by pid. They may hold secrets. */
+  readonly processes: ReadonlyMap<number, string>;
 };
 
-export type InspectOptions = { readonly signal?: AbortSignal; readonly mainPid?: number | undefined };
+/** `units` are the real names, as in the journal. With `mainPid`, the workers of that process are listed. */
+export type InspectionRequest = {
+  readonly units: readonly UnitName[];
+  readonly mainPid?: number | undefined;
+};
 
-/** `units` are the real names, as in the journal, not aliases. Never rejects. */
+/** The children that run the main process's program and are not shutting down. No command line is kept. */
+const workersOf = (processes: RawInspection['processes'], mainPid = 0): UnitInspection['workers'] => {
+  const [program] = processes.get(mainPid)?.split(' ', 1) ?? [];
+  return [...processes]
+    .filter(
+      ([pid, args]) =>
+        pid !== mainPid && args.split(' ', 1)[0] === program && !args.includes('shutting down'),
+    )
+    .map(([pid, args]) => {
+      const [, pids = ''] = / -s[ft]((?: \d{1,9})+)/u.exec(args) ?? [];
+      return { pid, namedPids: pids.split(' ').filter(Boolean).map(Number) };
+    });
+};
+
+const lastErrorOf = (lines: readonly LogLine[]): UnitInspection['lastError'] => {
+  const record = recordsOf(withInvocations(lines)).findLast(({ from }) => from === 'unit');
+  return record && reportsFailure(record)
+    ? { invocation: record.invocation, message: messageOf(redactLogLine(record).text) }
+    : undefined;
+};
+
+/** Reduces a reading to the fact. Pure. */
+export const inspectionOf = (
+  { units, mainPid }: InspectionRequest,
+  atMs: number,
+  { sockets, lines, processes }: RawInspection,
+): UnitInspection => ({
+  units,
+  atMs,
+  sockets,
+  log: lines && errorLogOf(lines),
+  lastError: lines && lastErrorOf(lines),
+  workers: workersOf(processes, mainPid),
+});
+
+/** Never rejects. */
 export const inspectUnits = async (
   connection: SshConnection,
-  units: readonly UnitName[],
-  { mainPid, signal, sudo }: InspectOptions & { readonly sudo: boolean },
-): Promise<Inspection> => {
+  { units, mainPid }: InspectionRequest,
+  { signal, sudo }: { readonly signal: AbortSignal; readonly sudo: boolean },
+): Promise<RawInspection> => {
   const shell = shellOn(connection, { signal });
   const readSockets = () => listSockets(connection, { timeoutMs: 8000, signal });
   const sockets = await readSockets();
@@ -39,6 +85,10 @@ export const inspectUnits = async (
   return {
     processes: new Map(rows.map(([, pid, args = '']) => [Number(pid), args])),
     sockets: sockets?.filter(({ protocol, port }) => protocol === 'tcp' || secondPorts.has(port)),
-    lines: records && entriesOf(records, new Set(units)).map(({ line }) => line),
+    lines:
+      records &&
+      entriesOf(records, new Set(units))
+        .map(({ line }) => line)
+        .toReversed(),
   };
 };

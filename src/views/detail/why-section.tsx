@@ -12,12 +12,12 @@ import {
   uncertaintySeconds,
 } from '../../diagnose/reasons/cause-text.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
-import { waitStates } from '../../diagnose/signals/waits.ts';
 import { useAppState } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import type { InstanceState, ServiceState } from '../../model/cluster.ts';
 import { type Evidence, type Finding, hasSubject, instanceSubject } from '../../model/finding.ts';
-import { assessmentOf, causeOf, membersOf } from '../../model/lookup.ts';
+import { passesChecks } from '../../model/health-conditions.ts';
+import { causeOf, membersOf } from '../../model/lookup.ts';
 import { formatClock } from '../../model/text/durations.ts';
 import { repeatsHeadline } from '../../state/said-once.ts';
 import { type AppState, displayedData } from '../../state/state.ts';
@@ -83,13 +83,12 @@ export const WhySection = ({ instance }: { readonly instance: InstanceState }) =
 /** On the page of a service: the chain through one of its instances, if slow or failing requests pass it. */
 export const ServiceWhySection = ({ service }: { readonly service: ServiceState }) => {
   const { cluster } = displayedData(useAppState());
-  const idsOnRequestPath = new Set(
-    [...waitStates(assessmentOf(cluster))].flatMap(([{ id, verdict }, { delay }]) =>
-      verdict === 'ok' || delay.source !== 'errors' ? id : [],
-    ),
-  );
+  const isOnRequestPath = (member: InstanceState): boolean =>
+    cluster.delayedInstances.some(
+      ({ id, failsAtOnce }) => id === member.id && (!failsAtOnce || passesChecks(member)),
+    );
   const instance = membersOf(cluster, service.name).find(
-    (member) => idsOnRequestPath.has(member.id) && evidenceChainThrough(cluster, member).length > 1,
+    (member) => isOnRequestPath(member) && evidenceChainThrough(cluster, member).length > 1,
   );
   return instance ? <WhySection instance={instance} /> : null;
 };

@@ -1,4 +1,4 @@
-# Functions for the scripts in test/lab/boots. Their `prepare` runs while the hosts are powered off.
+# Functions for the scripts in test/lab/boots and test/lab/actions. Their `prepare` runs while the hosts are powered off.
 export LAB_SUITE=trixie
 
 ip_of() { echo "10.77.0.1${1#node0}"; }
@@ -65,4 +65,59 @@ cloud_config_modules: [runcmd]
 cloud_final_modules: [scripts_user, final_message]
 X
   offline "$1" 'rm /etc/cloud/cloud-init.disabled; systemctl mask -q systemd-networkd-wait-online'
+}
+
+# start NODE…: boots the hosts, and waits until their boot has ended.
+start() {
+  local node
+  boot "$@"
+  for node; do await "$node" 'systemctl is-system-running | grep -E "running|degraded"'; done
+}
+
+# shop NODE: installs the application shop.py.
+shop() {
+  place "$1" /opt/shop.py <"$(dirname "$LAB")/bare/shop.py"
+  place "$1" /etc/shop.conf </dev/null
+  unit "$1" shop 'ExecStart=/usr/bin/python3 /opt/shop.py' 'ExecReload=/bin/kill -HUP $MAINPID'
+}
+
+# shop_behind_nginx NODE: installs the application, and an nginx that passes requests to it.
+shop_behind_nginx() {
+  shop "$1"
+  echo 'server { listen 80; location / { proxy_pass http://127.0.0.1:8080; } }' | place "$1" /etc/nginx/sites-available/default
+  enable "$1" nginx
+}
+
+# visit NODE: sends four requests each second to nginx, and waits until its log has a past.
+visit() {
+  on "$1" 'systemd-run -q --scope setsid -f sh -c "while sleep .25; do curl -s localhost/cart; done" >/dev/null 2>&1'
+  await "$1" '[ $(wc -l </var/log/nginx/access.log) -gt 80 ]'
+}
+
+# spoil NODE FAULT: makes the next run of the application have that fault.
+spoil() { on "$1" "echo $2 >/etc/shop.conf"; }
+
+# redis_pair: installs a primary on node01, and its replica on node02.
+redis_pair() {
+  local node
+  for node in node01 node02; do
+    offline $node 'printf "bind 0.0.0.0\nprotected-mode no\nrepl-diskless-sync-delay 0\n" >>/etc/redis/redis.conf'
+    enable $node redis-server
+  done
+  offline node02 'echo "replicaof 10.77.0.11 6379" >>/etc/redis/redis.conf'
+}
+
+# nats_member NODE: installs a member of a NATS cluster of three.
+nats_member() {
+  printf '%s\n' 'port: 4222' 'http: 8222' "server_name: $1" 'cluster {' 'name: c' 'port: 6222' \
+    'routes: [nats://10.77.0.11:6222, nats://10.77.0.12:6222, nats://10.77.0.13:6222]' '}' | place "$1" /etc/nats-server.conf
+  enable "$1" nats-server
+}
+
+# nightly_job NODE TEXT: installs a timer whose job runs this shell text.
+nightly_job() {
+  echo "$2" | place "$1" /opt/backup.sh
+  printf '%s\n' '[Service]' Type=oneshot 'ExecStart=/bin/sh /opt/backup.sh' | place "$1" /etc/systemd/system/backup.service
+  printf '%s\n' '[Timer]' OnCalendar=yearly '[Install]' WantedBy=timers.target | place "$1" /etc/systemd/system/backup.timer
+  enable "$1" backup.timer
 }

@@ -118,6 +118,9 @@ it('fixes a stopped service even if the poll results were stale when the fix was
 
 it('sends the restart after a new poll if the results became stale just after the confirmation', async () => {
   const simulation = await openSimulated();
+  // Without a delay, new responses would replace the stale ones in the instant in which the process resumes.
+  for (const node of ['node01', 'node02', 'node03'])
+    simulation.world.inject({ kind: 'slow', node, service: 'chainfire', delayMs: 100 });
   await openRestartConfirmation(simulation, 'chainfire node02');
   await simulation.screen.press('ctrl-y');
   await simulation.clock.freezeProcess(30_000);

@@ -84,7 +84,7 @@ describe('a fault that only health checks detect', () => {
       repeated(3, refused).reduce(
         (world, fault) => afterPolls(afterPolls(world, 3, fault), 7),
         withSnapshot(afterPolls(worldWithNodes(3, ['fiberlb']), 8), 'node02', [makeUnit('fiberlb')], upMs),
-      ).previous?.series?.[0]?.count;
+      ).previous?.memory.series[0]?.count;
     expect([recurrencesAtUptime(5000), recurrencesAtUptime(900_000)]).toEqual([undefined, 3]);
   });
 

@@ -3,20 +3,21 @@
  * observations so far and the current time. The counters ensure that enough generated cases have reached each
  * assertion.
  */
+
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { isRefusing } from '../../../src/diagnose/health/check-verdict.ts';
 import { joiningServices } from '../../../src/diagnose/health/failed-steps.ts';
 import { isWorse, worst } from '../../../src/diagnose/health/rollup.ts';
-import { asObserved } from '../../../src/diagnose/impact/dependants.ts';
 import { causeText } from '../../../src/diagnose/reasons/cause-text.ts';
 import { reasonText } from '../../../src/diagnose/reasons/text.ts';
 import { diffEvents } from '../../../src/history/events.ts';
 import { targetName } from '../../../src/model/actions/action-name.ts';
 import type { Blocker, Cluster, InstanceState, Verdict } from '../../../src/model/cluster.ts';
 import { subjectName } from '../../../src/model/finding.ts';
+import { observedCondition, passesChecks } from '../../../src/model/health-conditions.ts';
 import { instanceId } from '../../../src/model/inventory.ts';
-import { assessmentOf, causeOf } from '../../../src/model/lookup.ts';
+import { causeOf } from '../../../src/model/lookup.ts';
 import type { Observation } from '../../../src/model/observation.ts';
 import { watchedUnits } from '../../../src/model/topology/graph.ts';
 import { BOOT_MAX_MS, isCrashing, isUp } from '../../../src/model/unit-state.ts';
@@ -84,12 +85,12 @@ describe('verdicts', () => {
 
   test('an instance whose checks all pass is ok, unless its unit is being stopped, keeps crashing or runs twice', () => {
     forEveryState((state) => {
-      for (const instance of assessmentOf(state).instances.values()) {
+      for (const instance of state.instances.values()) {
         const allChecksPass = instance.checks.every((check) => check.verdict === 'ok');
         const { unit, reason } = instance;
         const isSoonDown = reason?.kind === 'stopping' || (unit !== undefined && isCrashing(unit));
         if (reason?.kind === 'duplicate') continue;
-        if (instance.checks.length > 0 && allChecksPass && !isSoonDown) expect(instance.verdict).toBe('ok');
+        if (instance.checks.length > 0 && allChecksPass && !isSoonDown) expect(passesChecks(instance)).toBe(true);
       }
     });
   });
@@ -211,10 +212,10 @@ describe('root causes', () => {
       expect(new Set(symptoms).size, 'a symptom twice').toBe(symptoms.length);
       expect(new Set(state.causes.map(({ id }) => id)).size).toBe(state.causes.length);
       for (const id of symptoms) expect(subjects).not.toContain(id);
-      for (const instance of assessmentOf(state).instances.values()) {
+      for (const instance of state.instances.values()) {
         const { id, service, verdict } = instance;
         const cause = causeOf(state, instance);
-        if (!FAILING.includes(verdict)) continue;
+        if (!FAILING.includes(verdict) || passesChecks(instance)) continue;
         if (verdict === 'degraded' && cause === undefined && isQuorumUndecided(service, state, world))
           continue;
         expect([...(cause?.subjects.map(subjectName) ?? []), ...(cause?.explains ?? [])], id).toContain(id);
@@ -473,7 +474,7 @@ test('the cluster is ok, and its headline says so, when all checks pass', () => 
 
 /** The instances without what is only concluded from the loss of a dependency, which follows that service's verdict. */
 const observedInstances = ({ instances }: ReturnType<typeof evaluateWorld>) =>
-  new Map([...instances].map(([id, instance]) => [id, asObserved(instance)]));
+  new Map([...instances].map(([id, instance]) => [id, { ...instance, ...observedCondition(instance) }]));
 
 test('verdicts never improve without new data, and all become unknown in the end', () => {
   fc.assert(
@@ -545,8 +546,8 @@ describe('a repeated evaluation', () => {
       fc.property(arbitraryHistories, (history) => {
         for (const world of replayHistory(history, evaluateWorld)) {
           const state = evaluateWorld(world);
-          for (const [id, instance] of assessmentOf(state).instances) {
-            const before = world.previous && assessmentOf(world.previous).instances.get(id);
+          for (const [id, instance] of state.memory.instances) {
+            const before = world.previous?.memory.instances.get(id);
             const isSame = before?.verdict === instance.verdict;
             expect(instance.sinceMs).toBe(isSame ? before?.sinceMs : world.nowMs);
           }

@@ -11,6 +11,7 @@ import { isWholeBoot, type WaitGoal } from '../../../src/commands/wait/goal.ts';
 import { createChangeFilter } from '../../../src/commands/wait/writers.ts';
 import { bootProgress } from '../../../src/diagnose/first-boot/progress.ts';
 import type { Cluster } from '../../../src/model/cluster.ts';
+import { hasNoFault } from '../../../src/model/health-conditions.ts';
 import { caseCount } from '../../helpers/cases.ts';
 import {
   evaluate,
@@ -87,7 +88,7 @@ describe('a wait goal', () => {
       if (goal.source !== 'health' || !goal.only) return;
       for (const node of goal.nodes) {
         const instance = cluster.instances.get(`${goal.only.name}@${node}`);
-        expect(['ok', 'warning']).toContain(instance?.degradedBy ?? instance?.verdict);
+        expect(instance && hasNoFault(instance)).toBe(true);
       }
     });
     expect(heldCount).toBeGreaterThan(0);

@@ -8,10 +8,10 @@ import { statusSchema } from '../../../scripts/status-schema.ts';
 import { plannedSteps } from '../../../src/act/plan/steps.ts';
 import { statusJson } from '../../../src/commands/status/json.ts';
 import { statusText } from '../../../src/commands/status/text.ts';
-import { asObserved } from '../../../src/diagnose/impact/dependants.ts';
 import { nextSteps } from '../../../src/diagnose/next-steps.ts';
 import type { Finding } from '../../../src/model/finding.ts';
 import { subjectName } from '../../../src/model/finding.ts';
+import { observedCondition } from '../../../src/model/health-conditions.ts';
 import { causeOf } from '../../../src/model/lookup.ts';
 import { reduce } from '../../../src/state/reduce.ts';
 import { createSchemaValidator } from '../../helpers/schema-validator.ts';
@@ -87,9 +87,9 @@ describe.each(SITUATIONS)('$name', ({ nodes = 3, scenario, injectFaults, ...expe
 
   test('every failing instance that is not itself a cause is listed as a symptom of a cause', () => {
     const subjects = new Set(state.causes.flatMap((cause) => cause.subjects.map(subjectName)));
-    const failing = [...state.instances.values()]
-      .map(asObserved)
-      .filter(({ verdict }) => ['down', 'degraded', 'late', 'blocked'].includes(verdict));
+    const failing = [...state.instances.values()].filter((one) =>
+      ['down', 'degraded', 'late', 'blocked'].includes(observedCondition(one).verdict),
+    );
     const symptoms = failing.filter(({ id }) => !subjects.has(id));
     if (expected.symptoms !== undefined) {
       expect(symptoms.map(({ id }) => id).sort()).toEqual([...expected.symptoms].sort());

@@ -431,6 +431,7 @@ describe('the capabilities, for random instance verdicts', () => {
           id: instanceId(service.name, node),
           service: service.name,
           node,
+          conditions: { checks: { verdict, reason: undefined } },
           verdict,
           label: '',
           reason: verdict === 'ok' ? undefined : { kind: 'note', text: verdict },

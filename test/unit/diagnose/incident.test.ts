@@ -136,7 +136,7 @@ describe('after the repair', () => {
     const cluster = withFailures(10);
     expect(cluster.headline).toMatchObject({ verdict: 'ok', sentence: RECOVERING });
     expect(cluster.headline.users).toMatch(/^No request has failed since/u);
-    expect(cluster.instances.get('web@node01')?.degradedBy).toBe('fault');
+    expect(cluster.instances.get('web@node01')?.conditions.work?.verdict).toBe('degraded');
     expect(nextAlert({ ...NO_ALERTS, grade: 'down' }, cluster).alert).toBeUndefined();
   });
 });

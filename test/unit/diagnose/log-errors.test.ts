@@ -119,13 +119,16 @@ test('only a new error is quoted for a fault of unknown age', () => {
 });
 
 test.each([
-  [true, 'fault'],
+  [true, 'work'],
   [false, 'warning'],
 ])(
   "while requests fail, a repeating log error is a fault if the unit's routine log lines have stopped, else a warning (stopped: %s, result: %s)",
   (hasReplacedUsual, expected) => {
     const cluster = evaluateWithErrors([repeatingError('worker', 'ERROR: no queue', { hasReplacedUsual })]);
-    expect(cluster.instances.get('worker@node01')?.degradedBy).toBe(expected);
+    expect(Object.keys(cluster.instances.get('worker@node01')?.conditions ?? {})).toEqual([
+      'checks',
+      expected,
+    ]);
   },
 );
 

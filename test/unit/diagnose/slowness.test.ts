@@ -14,7 +14,6 @@ import { sentenceWithCauseNote } from '../../../src/diagnose/summary/headline.ts
 import type { InstanceState } from '../../../src/model/cluster.ts';
 import type { Finding } from '../../../src/model/finding.ts';
 import type { ErrorPattern } from '../../../src/model/log.ts';
-import { assessmentOf } from '../../../src/model/lookup.ts';
 import type { Observation } from '../../../src/model/observation.ts';
 import type { Service } from '../../../src/model/topology.ts';
 import type { NodeWaits, PeerWait } from '../../../src/model/traffic.ts';
@@ -110,7 +109,7 @@ describe('a CPU quota', () => {
 
   it('resource limits are read for the dependencies of a slow service, and for no unit while nothing is slow', () => {
     const unitsWith = (...observations: Observation[]) =>
-      suspectUnitsOn(assessmentOf(evaluateSiteWith(observations)), 'node01');
+      suspectUnitsOn(evaluateSiteWith(observations), 'node01');
     expect(unitsWith()).toEqual([]);
     expect(unitsWith(slowRequests)).toEqual(['app.service', 'pooler.service', 'database.service']);
   });

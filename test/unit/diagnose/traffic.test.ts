@@ -7,12 +7,13 @@
 import { describe, expect, it } from 'vitest';
 import {
   awaitsRequests,
-  createRequestVerifier,
   hasOwnFailingRequests,
   nodesWithUnreadRequests,
   requestFailuresByService,
+  requestVerifier,
   worsenedRequestsText,
 } from '../../../src/act/outcome/requests.ts';
+import { runVerifier } from '../../../src/act/outcome/verifier.ts';
 import { hasOutageEnded } from '../../../src/act/rollout/fix.ts';
 import { baselineOf, whyGateIsClosed } from '../../../src/act/rollout/health-gate.ts';
 import { whatIf } from '../../../src/diagnose/what-if/what-if.ts';
@@ -21,6 +22,8 @@ import type { Plan } from '../../../src/model/action.ts';
 import type { Observation } from '../../../src/model/observation.ts';
 import type { RolloutStep } from '../../../src/model/rollout.ts';
 import type { PeerWait, RequestFailure, UnitTraffic } from '../../../src/model/traffic.ts';
+import { verificationOf } from '../../helpers/verification.ts';
+import { planOn } from '../act/plan/small-cluster.ts';
 import { topologyFromYaml } from './shop.ts';
 import { evaluateSiteWith, requestFailure, siteCausesWith, siteWorldWith, trafficOn } from './web-site.ts';
 import {
@@ -189,13 +192,14 @@ describe('after an action', () => {
     async (silentUnit, message) => {
       let cluster = failing(0.5);
       const clock = { ...systemClock, now: () => 0 };
-      const withResult = createRequestVerifier(
+      const verification = verificationOf(
         { cluster: () => cluster, clock },
-        'restarted',
-        new AbortController().signal,
+        planOn(cluster, 'restart', 'web@node02'),
       );
       cluster = evaluateSiteWith([trafficOn('node02', { ...noRequests, unit: silentUnit })]);
-      expect(await withResult({ outcome: 'succeeded', message: 'restarted' }, () => {})).toMatchObject({
+      expect(
+        await runVerifier(verification, { outcome: 'succeeded', message: 'restarted' }, requestVerifier),
+      ).toMatchObject({
         message,
       });
     },
@@ -216,11 +220,12 @@ describe('after an action', () => {
       const controller = new AbortController();
       const onProgress = () => controller.abort();
       const end = { outcome: 'succeeded', message: '', servesSinceMs: cluster.atMs - ms } as const;
-      await createRequestVerifier(
-        { cluster: () => cluster, clock },
-        'restarted',
-        controller.signal,
-      )(end, onProgress);
+      const plan = planOn(cluster, 'restart', 'web@node02');
+      const verification = verificationOf({ cluster: () => cluster, clock }, plan, {
+        signal: controller.signal,
+        onProgress,
+      });
+      await runVerifier(verification, end, requestVerifier);
       return controller.signal.aborted;
     };
     expect([await waitsIfServingFor(1000), await waitsIfServingFor(4000)]).toEqual([true, false]);

@@ -1,22 +1,18 @@
 /** The schemas for the state in a recording: the facts, the memory between evaluations, and rollouts. */
+
 import * as z from 'zod';
 import { DETECTORS } from '../../../diagnose/detectors/list.ts';
-import {
-  blockerSchema,
-  clockReadingSchema,
-  managedPlacementSchema,
-  memberRoleSchema,
-  primariesSchema,
-  pushedEventsSchema,
-  quorumSchema,
-  replicaSchema,
-  sampleSchema,
-  verdictSchema,
-} from '../../../model/cluster-schema.ts';
+import { clockReadingSchema, pushedEventsSchema, sampleSchema } from '../../../model/cluster-schema.ts';
 import { type LatestResults, RESULT_NAMES, type ResultName } from '../../../model/collector-results.ts';
 import { CLAIMS } from '../../../model/finding.ts';
 import { hostHistorySchema } from '../../../model/host.ts';
 import { INCIDENT_PHASES } from '../../../model/incident.ts';
+import {
+  instanceMemorySchema,
+  type Memory,
+  nodeMemorySchema,
+  serviceMemorySchema,
+} from '../../../model/memory-schema.ts';
 import {
   conditionsSchema,
   nodeResultsSchema,
@@ -25,8 +21,7 @@ import {
 } from '../../../model/observation.ts';
 import { probeResultSchema } from '../../../model/probe-result.ts';
 import { roleSchema, rolloutPlanSchema, rolloutStateSchema } from '../../../model/rollout.ts';
-import { instanceIdSchema, mapOf, targetSchema } from '../../../model/schema.ts';
-import { lastRunSchema } from '../../../model/service-history.ts';
+import { mapOf, targetSchema } from '../../../model/schema.ts';
 import { sshStateSchema } from '../../../model/ssh-state.ts';
 
 const nodes = z.array(z.string());
@@ -95,64 +90,22 @@ const incidentSchema = z.object({
   calmSinceMs: optionalNumber,
 });
 
-const verdictFields = { verdict: verdictSchema, sinceMs: number };
-
-/** The state that an evaluation takes from the one before. Everything else follows from the facts. */
+/** The stored form of `Memory`. */
 export const memorySchema = z.object({
-  series: z.array(seriesSchema).optional(),
+  instances: z.array(instanceMemorySchema),
+  services: z.array(serviceMemorySchema),
+  nodes: z.array(nodeMemorySchema),
+  series: z.array(seriesSchema).default([]),
   incident: incidentSchema.optional(),
   dismissedSigns: z.record(z.string(), z.number()).optional(),
-  instances: z.array(
-    z.object({
-      ...verdictFields,
-      id: instanceIdSchema,
-      service: z.string(),
-      node: z.string(),
-      downSinceMs: optionalNumber,
-      memberRole: memberRoleSchema.optional(),
-      roleSinceMs: optionalNumber,
-      clusterSize: optionalNumber,
-      replica: replicaSchema.optional(),
-      healthyRunStartMs: optionalNumber,
-      wasNeverEnabled: z.boolean().optional(),
-    }),
-  ),
-  services: z.array(
-    z.object({
-      ...verdictFields,
-      name: z.string(),
-      quorum: quorumSchema.optional(),
-      lastLeader: z.string().optional(),
-      primaries: primariesSchema.optional(),
-      lastRuns: z.array(lastRunSchema).optional(),
-      placed: managedPlacementSchema.optional(),
-      missingDependency: z.string().optional(),
-      blockedBy: blockerSchema.optional(),
-    }),
-  ),
-  nodes: z.array(
-    z.object({
-      ...verdictFields,
-      name: z.string(),
-      reachable: z.boolean(),
-      power: z.enum(['stopping', 'booting']).optional(),
-      wokeMs: optionalNumber,
-      refusingSinceMs: optionalNumber,
-      steps: z.array(
-        z.object({
-          name: z.string(),
-          unit: z.string(),
-          state: z.enum(['failed', 'late', 'not-started', 'held']),
-          sinceMs: number,
-        }),
-      ),
-    }),
-  ),
-});
+  firstFinding: z
+    .object({ kind: causeFields.kind, subjects: causeFields.subjects, variant: z.string().optional() })
+    .optional(),
+} satisfies Record<keyof Memory, z.ZodType>);
 
 export type StoredFacts = z.infer<typeof factsSchema>;
 export type StoredCheck = z.infer<typeof checkFactsSchema>;
-export type EvaluationMemory = z.infer<typeof memorySchema>;
+export type StoredMemory = z.infer<typeof memorySchema>;
 
 /** A rollout of several steps, without their actions. Those are written separately, as is a rollout of one. */
 export const rolloutSchema = z.object({

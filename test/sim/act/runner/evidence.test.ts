@@ -4,9 +4,10 @@
  * checks that later polls report. A unit's systemd invocation ID is 'before' until a test changes it to simulate a new
  * run.
  */
+
 import { expect, it } from 'vitest';
 import type { LogLine } from '../../../../src/model/observation.ts';
-import type { Inspection } from '../../../../src/observe/processes/inspect.ts';
+import type { RawInspection } from '../../../../src/observe/processes/inspect.ts';
 import { socketsIn } from '../../../../src/observe/sockets/sockets.ts';
 import { openSimulated, simulate } from '../../harness/simulated.ts';
 import { confirmDialog, untilUnitState } from '../helpers.ts';
@@ -22,33 +23,31 @@ const HAPROXY = '/usr/sbin/haproxy -Ws -f /etc/haproxy/haproxy.cfg';
 const POSTGRES = { 1: '/usr/lib/postgresql/17/bin/postgres -D /data', 2: 'postgres: checkpointer' };
 
 /** The processes and log lines (given oldest first) that the runner reads from a unit. */
-const inspection = (processes: Processes, ...texts: readonly string[]): Inspection => ({
+const inspection = (processes: Processes, ...texts: readonly string[]): RawInspection => ({
   sockets: [],
   processes: new Map(Object.entries(processes).map(([pid, args]) => [Number(pid), args])),
-  lines: texts
-    .map(
-      (text, index): LogLine => ({
-        unit: UNIT,
-        atMs: index + 1,
-        priority: 6,
-        from: 'unit',
-        text,
-        invocation: 'after',
-      }),
-    )
-    .toReversed(),
+  lines: texts.map(
+    (text, index): LogLine => ({
+      unit: UNIT,
+      atMs: index + 1,
+      priority: 6,
+      from: 'unit',
+      text,
+      invocation: 'after',
+    }),
+  ),
 });
 
-/** Returns an `inspect` function. The first inspection is read before the command; the last one repeats. */
-const inspectInOrder = (inspections: Inspection[]) => async () =>
-  (inspections.length > 1 ? inspections.shift() : inspections[0]) as Inspection;
+/** Returns a `readUnits` function. The first inspection is read before the command; the last one repeats. */
+const inspectInOrder = (inspections: RawInspection[]) => () =>
+  (inspections.length > 1 ? inspections.shift() : inspections[0]) as RawInspection;
 
 /** Reloads a unit, and returns the outcome. */
-const reloadOutcome = async (inspections: Inspection[], statusText = 'Ready.') => {
+const reloadOutcome = async (inspections: RawInspection[], statusText = 'Ready.') => {
   const facts = { invocation: 'before', canReload: true, mainPid: 1, statusText: 'Ready.' };
   const { server, runner, planOf, poller } = await setUpRunner({
     units: { [UNIT]: facts },
-    inspect: inspectInOrder(inspections),
+    readUnits: inspectInOrder(inspections),
   });
   server.handle((_command, reply) => {
     poller.units = { [UNIT]: { ...facts, statusText } };
@@ -102,7 +101,7 @@ it.each([
   const step = 'flaredb-cluster-join';
   const { server, runner, planOf, poller } = await setUpRunner({
     units: { [`${step}.service`]: { type: 'oneshot', active: 'failed', sub: 'failed', result: 'exit-code' } },
-    inspect: async () => inspection({}, ...lines),
+    readUnits: () => inspection({}, ...lines),
   });
   server.handle((_command, reply) => {
     poller.units = { [`${step}.service`]: { type: 'oneshot', sub: 'exited', invocation: 'after' } };
@@ -171,15 +170,15 @@ it.each([
 
 const NO_PORT = inspection({});
 const LISTENING = { ...NO_PORT, sockets: socketsIn(['tcp LISTEN 0 128 0.0.0.0:5000 *:* ino:1']) };
-const UNREADABLE = { sockets: undefined, lines: undefined };
+const UNREADABLE = { sockets: undefined, lines: undefined, processes: new Map() };
 
-it.each<[string, string, Inspection[], string]>([
+it.each<[string, string, RawInspection[], string]>([
   ['a port stays closed', 'not-healthy', [NO_PORT], 'no longer listens on port 5000'],
   ['a port opens late', 'succeeded', [NO_PORT, LISTENING], 'recovered'],
   ['the unit cannot be inspected', 'succeeded', [UNREADABLE], 'ports and log not compared'],
 ])('if the health checks pass after a restart but %s, the outcome is %s', async (_, outcome, after, text) => {
   const { server, runner, plan, poller } = await setUpRunner({
-    inspect: inspectInOrder([LISTENING, ...after]),
+    readUnits: inspectInOrder([LISTENING, ...after]),
   });
   server.handle((_command, reply) => {
     poller.invocation = 'after';

@@ -6,7 +6,7 @@ type Poller = RunnerSetUp['poller'];
 
 const restartWithLateFault = async (inject: (poller: Poller) => void) => {
   const { server, runner, plan, poller }: RunnerSetUp = await setUpRunner({
-    inspect: async () => {
+    readUnits: () => {
       if (poller.invocation === 'after') inject(poller);
       return { processes: new Map(), sockets: [], lines: [] };
     },

@@ -73,7 +73,11 @@ describe('a restart that works', () => {
 it('the restart of one of two leaders succeeds, and reports that two leaders remain', async () => {
   const { server, runner, plan, poller, world, auditRecords } = await setUpRunner();
   world.setLeaders('node01', 'node02');
-  await waitFor(() => expect(world.cluster().instances.get('chainfire@node02')?.split).toBe('two-leaders'));
+  await waitFor(() =>
+    expect(world.cluster().instances.get('chainfire@node02')?.conditions.group?.reason?.kind).toBe(
+      'two-leaders',
+    ),
+  );
   server.handle((_command, reply) => {
     poller.units = { 'chainfire.service': { invocation: 'after' } };
     reply(0);

@@ -1,13 +1,15 @@
 /** Tests which failures of other services count against a restart of db, on which app depends and web does not. */
 
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { createClientVerifier } from '../../../../src/act/outcome/clients.ts';
+import { clientVerifier } from '../../../../src/act/outcome/clients.ts';
 import { succeeded } from '../../../../src/act/outcome/goal.ts';
+import { runVerifier } from '../../../../src/act/outcome/verifier.ts';
 import { ENDED_MS } from '../../../../src/analyse/error-tally.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import type { Cluster } from '../../../../src/model/cluster.ts';
 import { serviceByName } from '../../../../src/model/topology/graph.ts';
 import { planRestart } from '../../../helpers/plan-restart.ts';
+import { verificationOf } from '../../../helpers/verification.ts';
 import { makeUnit } from '../../diagnose/world.ts';
 import { FAILED, type Faults, STOPPED, threeServices } from '../rollout/three-services.ts';
 
@@ -35,22 +37,20 @@ const resultOfRestart = async (
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   const { cluster, poll, now, observe } = threeServices(before, 1);
-  const verify = createClientVerifier(
+  const verification = verificationOf(
     {
       cluster: () => (weakChecks ? withWeakChecks(cluster(), weakChecks) : cluster()),
-      clock: { ...systemClock, now, activeMs: () => Date.now() },
-      pollNow: () => {},
+      clock: { ...systemClock, now, monotonic: now, activeMs: () => Date.now() },
     },
     // A dependant that restarts with db would not count as a client.
     { ...planRestart({ cluster: cluster(), instance: 'db@node01', sudo: false }), propagatesTo: [] },
-    new AbortController().signal,
   );
   poll(delayMs === undefined ? after : before);
   if (logsError) {
     const error = { unit: 'app.service', text: 'no database', count: 1, firstMs: now(), lastMs: now() };
     observe([{ kind: 'logErrors', node: 'node01', response: { errors: [], patterns: [error] } }]);
   }
-  const result = verify(succeeded('recovered'), () => {});
+  const result = runVerifier(verification, succeeded('recovered'), clientVerifier);
   if (delayMs !== undefined) {
     poll(before);
     await vi.advanceTimersByTimeAsync(delayMs);
@@ -102,12 +102,8 @@ const restartWithLoggingClient = (earlierAgoMs?: number) => {
     ...planRestart({ cluster: cluster(), instance: 'db@node01', sudo: false }),
     propagatesTo: [],
   };
-  const clock = { ...systemClock, now, activeMs: () => Date.now() };
-  const verify = createClientVerifier(
-    { cluster, clock, pollNow: () => {} },
-    plan,
-    new AbortController().signal,
-  );
+  const clock = { ...systemClock, now, monotonic: now, activeMs: () => Date.now() };
+  const verification = verificationOf({ cluster, clock }, plan);
   return {
     pollUntil: (afterMs: number): void => {
       while (now() - backMs < afterMs) poll({});
@@ -117,7 +113,8 @@ const restartWithLoggingClient = (earlierAgoMs?: number) => {
       observe([{ kind: 'units', node: 'node01', snapshot: { atMs: now(), units } }]);
     },
     logUntil: (afterMs: number): void => report(4, backMs + afterMs),
-    verify: () => verify({ ...succeeded('recovered'), servesSinceMs: backMs }, () => {}),
+    verify: () =>
+      runVerifier(verification, { ...succeeded('recovered'), servesSinceMs: backMs }, clientVerifier),
   };
 };
 

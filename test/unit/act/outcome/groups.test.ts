@@ -1,11 +1,12 @@
 /** Tests the result of a step on node02 that has exited with 0, on the responses of real programs before and after. */
+
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { type ActionEnd, succeeded } from '../../../../src/act/outcome/goal.ts';
-import { createGroupVerifier } from '../../../../src/act/outcome/groups.ts';
+import { verifyGroups } from '../../../../src/act/outcome/groups.ts';
 import { planAction } from '../../../../src/act/plan/plan.ts';
-import type { RunnerOptions } from '../../../../src/act/run/runner-options.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
+import { verificationOf } from '../../../helpers/verification.ts';
 import {
   afterResponses,
   JOINED_VAULTS,
@@ -60,11 +61,9 @@ const resultOf = async (group: World, before: Responses, after: Responses | unde
   let world = advanceClock(await afterResponses(withUnits(group, units), 12, before), 1);
   let cluster = evaluateWorld(world);
   const now = () => world.nowMs;
-  const options: Partial<RunnerOptions> = {
+  const options = {
     cluster: () => cluster,
     clock: { ...systemClock, now, monotonic: now, activeMs: now },
-    subscribe: () => () => {},
-    pollNow: () => {},
     stableMs: () => 4000,
   };
   const plan = planAction({
@@ -73,8 +72,7 @@ const resultOf = async (group: World, before: Responses, after: Responses | unde
     cluster,
     sudo: false,
   });
-  const verify = createGroupVerifier(options as RunnerOptions, plan, new AbortController().signal);
-  const result = verify(end, () => {});
+  const result = verifyGroups(verificationOf(options, plan), end);
   for (let polls = 1; vi.getTimerCount() > 0; polls += 1) {
     const responses = polls >= 8 ? (later ?? after) : after;
     world = responses

@@ -2,8 +2,9 @@
 
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { succeeded } from '../../../../src/act/outcome/goal.ts';
-import { awaitOutageEnd } from '../../../../src/act/outcome/outage-end.ts';
-import { systemClock } from '../../../../src/lib/clock.ts';
+import { outageEndVerifier } from '../../../../src/act/outcome/requests.ts';
+import { runVerifier } from '../../../../src/act/outcome/verifier.ts';
+import { verificationOf } from '../../../helpers/verification.ts';
 import { evaluateSiteWith, requestFailure, trafficOn } from '../../diagnose/web-site.ts';
 import { START_MS } from '../../diagnose/world.ts';
 import { planOn } from '../plan/small-cluster.ts';
@@ -20,9 +21,7 @@ const resultOfStart = async (instance: string, failingMs: number) => {
     return { ...evaluateSiteWith([trafficOn('node02', { atMs, failedShare: 1, failures })]), atMs };
   };
   const plan = planOn(cluster(), 'restart', instance);
-  const { signal } = new AbortController();
-  const clock = { ...systemClock, activeMs: () => Date.now() };
-  const result = awaitOutageEnd({ cluster, clock }, plan, succeeded('up'), signal, () => {});
+  const result = runVerifier(verificationOf({ cluster }, plan), succeeded('up'), outageEndVerifier);
   await vi.runAllTimersAsync();
   return result;
 };

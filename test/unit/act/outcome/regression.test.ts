@@ -1,18 +1,22 @@
-/**
- * Tests `regressionOf`, which detects that a unit is worse after a restart: it has lost a listening port, or keeps
- * logging a new error. Its arguments are the units, and the readings before the restart, first after it, and now.
- */
+/** Tests that a unit is found to be worse after a restart: it has lost a listening port, or keeps logging a new error. */
 
-import { describe, expect, it } from 'vitest';
-import { regressionOf } from '../../../../src/act/outcome/regression.ts';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { succeeded } from '../../../../src/act/outcome/goal.ts';
+import { logVerifier, lostPortsText, portVerifier } from '../../../../src/act/outcome/regression.ts';
+import { runVerifier } from '../../../../src/act/outcome/verifier.ts';
 import type { LogLine } from '../../../../src/model/observation.ts';
+import { inspectionOf } from '../../../../src/observe/processes/inspect.ts';
 import { socketsIn } from '../../../../src/observe/sockets/sockets.ts';
+import { verificationOf } from '../../../helpers/verification.ts';
+import { planOn, smallCluster } from '../plan/small-cluster.ts';
 
 const UNITS = ['lb.service'];
 
 /** Each socket is "protocol address unit", and becomes a row of `ss`. */
 const readingWithSockets = (...sockets: readonly string[]) => ({
-  lines: [],
+  units: UNITS,
+  atMs: 0,
+  workers: [],
   sockets: socketsIn(
     sockets.map((socket) => {
       const [protocol, local, unit] = socket.split(' ');
@@ -34,49 +38,67 @@ describe('the ports of a restarted unit', () => {
   ])(
     'a service port that a unit stops listening on after a restart is reported as lost (before: "%s", after: "%s", lost: %s)',
     (before, after, lostPort) => {
-      expect(
-        regressionOf(UNITS, readingWithSockets(before), undefined, readingWithSockets(after))?.message,
-      ).toBe(lostPort && `it no longer listens on ${lostPort}`);
+      expect(lostPortsText(readingWithSockets(before), readingWithSockets(after))).toBe(lostPort);
     },
   );
 
   it('no port is reported as lost if the sockets cannot be read after a restart', () => {
-    const failedReading = { sockets: undefined, lines: undefined };
-    expect(regressionOf(UNITS, readingWithSockets('tcp *:80 lb'), undefined, failedReading)).toBeUndefined();
+    const failedReading = { ...readingWithSockets(), sockets: undefined };
+    expect(lostPortsText(readingWithSockets('tcp *:80 lb'), failedReading)).toBeUndefined();
   });
 });
 
 describe('the log of a restarted unit', () => {
-  /** Returns a function that builds a reading of the first `count` lines, which are one second apart. */
-  const logReadings = (texts: readonly string[]) => (count: number) => ({
-    sockets: [],
-    lines: texts
-      .slice(0, count)
-      .map(
-        (text, index): LogLine => ({
-          unit: 'lb.service',
-          atMs: 1000 * (index + 1),
-          priority: 6,
-          from: 'unit',
-          text,
-        }),
-      )
-      .toReversed(),
+  /** The log has one of these lines before the restart, two at the first inspection, and all at the second. */
+  const resultWithLog = async (texts: readonly string[], { isFlood = false } = {}) => {
+    vi.useFakeTimers();
+    onTestFinished(() => void vi.useRealTimers());
+    const healthy = smallCluster({});
+    const lines = texts.map(
+      (text, index): LogLine => ({
+        unit: 'app.service',
+        atMs: 1000 * (index + 1),
+        priority: 6,
+        from: 'unit',
+        text,
+      }),
+    );
+    const afterLines = (count: number) => {
+      const raw = { sockets: [], processes: new Map(), lines: lines.slice(isFlood ? count - 1 : 0, count) };
+      const inspections = new Map([['node01', [inspectionOf({ units: ['app.service'] }, Date.now(), raw)]]]);
+      return { ...healthy, facts: { ...healthy.facts, inspections } };
+    };
+    let cluster = afterLines(1);
+    const inspect = async () => {
+      cluster = afterLines(3);
+    };
+    const verification = verificationOf({ cluster: () => cluster, inspect }, planOn(healthy, 'restart'));
+    vi.advanceTimersByTime(1);
+    cluster = afterLines(2);
+    const result = runVerifier(verification, succeeded('recovered'), logVerifier);
+    await vi.runAllTimersAsync();
+    return result;
+  };
+
+  it('a restart is not healthy if a new error is logged again after the first inspection', async () => {
+    expect(
+      await resultWithLog(['ready', 'ERROR job 1: no such table', 'ERROR job 2: no such table']),
+    ).toEqual({
+      outcome: 'not-healthy',
+      message: 'restarted, but it keeps logging a new error: job 1: no such table',
+    });
   });
 
-  it('a new error in the log after a restart becomes a confirmed regression when the next reading shows the error again', () => {
-    const readingAfterLines = logReadings([
-      'ready',
-      'ERROR job 1: no such table',
-      'ERROR job 2: no such table',
-    ]);
-    expect(regressionOf(UNITS, readingAfterLines(1), undefined, readingAfterLines(2))).toMatchObject({
-      isConfirmed: false,
-    });
-    expect(regressionOf(UNITS, readingAfterLines(1), readingAfterLines(2), readingAfterLines(3))).toEqual({
-      message: 'it keeps logging a new error: job 2: no such table',
-      isConfirmed: true,
-    });
+  it('a new error counts if it comes so fast that two inspections have no line in common', async () => {
+    const texts = ['ready', 'ERROR job 1: no such table', 'ERROR job 2: no such table'];
+    expect(await resultWithLog(texts, { isFlood: true })).toMatchObject({ outcome: 'not-healthy' });
+  });
+
+  it('a new error counts if it begins with the same words as an old one', async () => {
+    const texts = ['refused', 'wrong password', 'wrong password'].map(
+      (end) => `ERROR: the connection to the server of the database has failed: ${end}`,
+    );
+    expect(await resultWithLog(texts)).toMatchObject({ outcome: 'not-healthy' });
   });
 
   it.each([
@@ -86,10 +108,25 @@ describe('the log of a restarted unit', () => {
       ['ERROR peer 1 refused', 'ERROR peer 2 refused', 'ERROR peer 3 refused'],
     ],
     ['a new line that is no error', ['ready', 'took job 1', 'took job 2']],
-  ])('a restart is not reported as a regression if the log contains %s', (_, texts) => {
-    const readingAfterLines = logReadings(texts);
-    expect(
-      regressionOf(UNITS, readingAfterLines(1), readingAfterLines(2), readingAfterLines(3)),
-    ).toBeUndefined();
+  ])('a restart is not reported as a regression if the log contains %s', async (_, texts) => {
+    expect(await resultWithLog(texts)).toEqual(succeeded('recovered'));
   });
+});
+
+it('the inspection from before a restart is not taken for the one after it when the clock was set back', async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const healthy = smallCluster({});
+  const inspectedAt = (atMs: number, ...sockets: readonly string[]) => {
+    const inspection = { ...readingWithSockets(...sockets), units: ['app.service'], atMs };
+    return { ...healthy, facts: { ...healthy.facts, inspections: new Map([['node01', [inspection]]]) } };
+  };
+  let cluster = inspectedAt(Date.now() + 3_600_000, 'tcp 0.0.0.0:5000 app');
+  const inspect = async () => {
+    cluster = inspectedAt(Date.now());
+  };
+  const verification = verificationOf({ cluster: () => cluster, inspect }, planOn(healthy, 'restart'));
+  const result = runVerifier(verification, succeeded('recovered'), portVerifier);
+  await vi.runAllTimersAsync();
+  expect(await result).toMatchObject({ outcome: 'not-healthy' });
 });

@@ -2,9 +2,12 @@
 
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { succeeded } from '../../../../src/act/outcome/goal.ts';
-import { beginRejoinCheck } from '../../../../src/act/outcome/rejoin.ts';
+import { readPeersBefore, rejoinVerifier } from '../../../../src/act/outcome/rejoin.ts';
+import { runVerifier } from '../../../../src/act/outcome/verifier.ts';
 import type { RunnerOptions } from '../../../../src/act/run/runner-options.ts';
 import type { Cluster } from '../../../../src/model/cluster.ts';
+import { countPeers } from '../../../../src/observe/sockets/peer-counts.ts';
+import { fakeTimersClock, verificationOf } from '../../../helpers/verification.ts';
 import { configuredServers, loggedServers, poolServer } from '../plan/balancer-facts.ts';
 import { reportingRoles, WITH_ROLES } from '../plan/situations.ts';
 import { planOn, smallCluster } from '../plan/small-cluster.ts';
@@ -35,19 +38,30 @@ const restart = async (before: Partial<World>, after: Partial<World>) => {
     vi.useRealTimers();
   });
   const world: World = { links: [], failedReadings: 0, cluster: smallCluster({ nodes: 3 }), ...before };
-  const options = {
-    cluster: () => world.cluster,
-    clock: { activeMs: () => Date.now(), now: () => Date.now() },
-    connections: { connection: (node: string) => ({ node }) },
-    listConnections: async ({ node }: { node: string }) => {
-      world.failedReadings -= 1;
-      return world.failedReadings < 0 ? connectionsOn(node, world.links) : undefined;
-    },
-  } as unknown as RunnerOptions;
-  const verify = await beginRejoinCheck(options, planOn(world.cluster, 'restart'), abort.signal);
-  Object.assign(world, after);
+  let peerCounts: Cluster['facts']['peerCounts'] = new Map();
+  const cluster = () => ({ ...world.cluster, facts: { ...world.cluster.facts, peerCounts } });
+  const readPeers: RunnerOptions['readPeers'] = async (services, nodes) => {
+    world.failedReadings -= 1;
+    const readNodes = nodes.slice(world.failedReadings < 0 ? 0 : 1);
+    const byNode = new Map(readNodes.map((node) => [node, connectionsOn(node, world.links)]));
+    const countsOn = (node: string) =>
+      services.map((service) => ({
+        service: service.name,
+        atMs: Date.now(),
+        count: countPeers(byNode, service, node),
+      }));
+    peerCounts = new Map(readNodes.map((node) => [node, countsOn(node)]));
+  };
   const reports: string[] = [];
-  void verify?.(succeeded('recovered'), (text) => reports.push(text)).then(({ outcome }) =>
+  const begun = verificationOf({ cluster, readPeers }, planOn(world.cluster, 'restart'), {
+    signal: abort.signal,
+    onProgress: (text) => reports.push(text),
+  });
+  await readPeersBefore(begun, 0);
+  const verification = { ...begun, baseline: { ...begun.baseline, cluster: cluster() } };
+  vi.advanceTimersByTime(1);
+  Object.assign(world, after);
+  void runVerifier(verification, succeeded('recovered'), rejoinVerifier).then(({ outcome }) =>
     reports.push(outcome),
   );
   return async (ms: number, change: Partial<World> = {}) => {
@@ -105,14 +119,14 @@ it.each([
     services: { app: { ports: [{ port: 80, name: 'open' }] }, haproxy: {} },
     observations: [configuredServers('node02', [poolServer('node01')]), loggedServers('node02', {})],
   });
-  let nowMs = 0;
-  const clock = { activeMs: () => nowMs, now: () => nowMs };
-  const connections = { connection: () => undefined };
-  const options = { cluster: () => cluster, clock, connections } as unknown as RunnerOptions;
-  const verify = await beginRejoinCheck(options, planOn(cluster, 'restart'), new AbortController().signal);
-  nowMs = healthyMs + 4000;
-  const end = await verify?.({ ...succeeded('recovered'), servesSinceMs: healthyMs }, () => {});
-  expect(end?.servesSinceMs).toBe(servesSinceMs);
+  const clock = { ...fakeTimersClock, now: () => healthyMs + 4000 };
+  const verification = verificationOf({ cluster: () => cluster, clock }, planOn(cluster, 'restart'));
+  const end = await runVerifier(
+    verification,
+    { ...succeeded('recovered'), servesSinceMs: healthyMs },
+    rejoinVerifier,
+  );
+  expect(end.servesSinceMs).toBe(servesSinceMs);
 });
 
 it('waits until nginx has stopped leaving the server out, which it does not report', async () => {

@@ -1,10 +1,13 @@
 /** Tests when an action asks for the access logs, in virtual time. */
 
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { awaitAccessLogs } from '../../../../src/act/outcome/requests.ts';
-import { systemClock } from '../../../../src/lib/clock.ts';
+import { succeeded } from '../../../../src/act/outcome/goal.ts';
+import { requestVerifier } from '../../../../src/act/outcome/requests.ts';
+import { runVerifier } from '../../../../src/act/outcome/verifier.ts';
+import { verificationOf } from '../../../helpers/verification.ts';
 import { evaluateSiteWith, trafficOn } from '../../diagnose/web-site.ts';
 import { START_MS } from '../../diagnose/world.ts';
+import { planOn } from '../plan/small-cluster.ts';
 
 it('an action asks for the access logs as soon as they can show its result', async () => {
   vi.useFakeTimers({ now: START_MS + 60_000 });
@@ -15,11 +18,14 @@ it('an action asks for the access logs as soon as they can show its result', asy
   const readRequests = async () => {
     cluster = readAt(Date.now());
   };
-  const options = { cluster: () => cluster, clock: systemClock, readRequests };
-  const waited = awaitAccessLogs(options, endedMs, new AbortController().signal, () => {});
+  const verification = verificationOf(
+    { cluster: () => cluster, readRequests },
+    planOn(cluster, 'restart', 'web@node02'),
+  );
+  const waited = runVerifier(verification, succeeded('recovered'), requestVerifier);
   await vi.runAllTimersAsync();
   await waited;
-  expect(Date.now() - endedMs).toBe(2500);
+  expect(cluster.atMs - endedMs).toBe(2500);
 });
 
 it('an action asks for the access logs again if one reading does not show its result', async () => {
@@ -32,8 +38,11 @@ it('an action asks for the access logs again if one reading does not show its re
   const readRequests = async () => {
     if (readingTimes.push(Date.now() - endedMs) === 2) cluster = readAt(Date.now());
   };
-  const options = { cluster: () => cluster, clock: systemClock, readRequests };
-  const waited = awaitAccessLogs(options, endedMs, new AbortController().signal, () => {});
+  const verification = verificationOf(
+    { cluster: () => cluster, readRequests },
+    planOn(cluster, 'restart', 'web@node02'),
+  );
+  const waited = runVerifier(verification, succeeded('recovered'), requestVerifier);
   await vi.runAllTimersAsync();
   await waited;
   expect(readingTimes).toEqual([2500, 5000]);

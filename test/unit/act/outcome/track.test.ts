@@ -63,7 +63,7 @@ const startWatch = () => {
       sentAtMs: time.monotonicMs,
       sinceMs: time.wallMs,
       signal: abort.signal,
-      onProgress: (_, stage) => stages.push(stage),
+      onProgress: (_, stage = '') => stages.push(stage),
       onRuns: () => {},
     },
     goal,

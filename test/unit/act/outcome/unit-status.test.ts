@@ -26,7 +26,10 @@ describe('the health of a service after a command', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
     world.setLeaders('node01', 'node02');
     for (const afterMs of [1000, 3000, 5000]) world.poll(COMMAND_RETURNED_MS + afterMs);
-    expect(world.cluster().instances.get(id)).toMatchObject({ verdict: 'degraded', split: 'two-leaders' });
+    expect(world.cluster().instances.get(id)).toMatchObject({
+      verdict: 'degraded',
+      conditions: { group: { reason: { kind: 'two-leaders' } } },
+    });
     expect(healthOnNode02(world, 'chainfire').outcome).toBe('succeeded');
     world.poll(COMMAND_RETURNED_MS + 7000, [id]);
     expect(healthOnNode02(world, 'chainfire').outcome).toBe('not-healthy');

@@ -86,7 +86,9 @@ describe('a rolling restart', () => {
   it('a rolling restart continues in a group that has two leaders throughout', async () => {
     const cluster = simulateRollouts({ nodes: 3, rivalLeaders: ['node01', 'node03'] });
     const result = await cluster.rollouts.execute(cluster.plan());
-    expect(cluster.world.cluster().instances.get('chainfire@node03')?.split).toBe('two-leaders');
+    expect(cluster.world.cluster().instances.get('chainfire@node03')?.conditions.group?.reason?.kind).toBe(
+      'two-leaders',
+    );
     expect(result.state).toBe('done');
     expect([...cluster.restarted].toSorted()).toEqual(['node01', 'node02', 'node03']);
   });

@@ -76,7 +76,9 @@ describe('the exported metrics', () => {
     const families = await scrapeMetrics(incident);
     const service = 'chainfire';
     expect(seriesValue(families, 'plasmatop_quorum_fault', { service, fault: 'two-leaders' })).toBe(1);
-    const leaders = [...incident.state().instances.values()].filter(({ split }) => split === 'two-leaders');
+    const leaders = [...incident.state().instances.values()].filter(
+      ({ conditions }) => conditions.group?.reason?.kind === 'two-leaders',
+    );
     expect(leaders).toHaveLength(2);
     for (const { node } of leaders) {
       const labels = { service, node };

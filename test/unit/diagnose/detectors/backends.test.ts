@@ -189,7 +189,7 @@ describe('a backend with fewer servers', () => {
     });
     expect(cluster.instances.get('haproxy@node01')).toMatchObject({
       verdict: 'degraded',
-      degradedBy: 'warning',
+      conditions: { checks: { verdict: 'ok' }, warning: { verdict: 'degraded' } },
     });
   });
 

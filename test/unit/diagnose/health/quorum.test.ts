@@ -171,7 +171,7 @@ describe('the evaluation of a Raft group', () => {
     for (const node of ['node01', 'node02'] as const) {
       expect(state.instances.get(`chainfire@${node}`)).toMatchObject({
         ...concurrent,
-        split: 'two-leaders',
+        conditions: { group: { reason: { kind: 'two-leaders' } } },
       });
       expect(state.nodes.get(node)).toMatchObject({
         verdict: 'degraded',
@@ -185,7 +185,9 @@ describe('the evaluation of a Raft group', () => {
     // One of them becomes a follower.
     const afterStepDown = evaluateWorld(afterPolls(split, 2, respondWithRoles({ node02: 'follower' })));
     expect(afterStepDown.counts).toMatchObject({ ok: state.instances.size, degraded: 0 });
-    expect([...afterStepDown.instances.values()].every((one) => one.split === undefined)).toBe(true);
+    expect([...afterStepDown.instances.values()].every((one) => one.conditions.group === undefined)).toBe(
+      true,
+    );
   });
 
   test('a Raft group is degraded when its members disagree about the group size in two consecutive polls', () => {
@@ -203,7 +205,7 @@ describe('the evaluation of a Raft group', () => {
       verdict: 'degraded',
       label: 'size 5',
       reason: reasonWithText('says 5 members, most say 3'),
-      split: 'sizes',
+      conditions: { group: { reason: { kind: 'odd-size' } } },
     });
   });
 

@@ -7,7 +7,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { countVerdicts } from '../../../../src/diagnose/health/rollup.ts';
-import { remainingSplitText, verdictIgnoringSplit } from '../../../../src/diagnose/health/split.ts';
+import { remainingSplitText } from '../../../../src/diagnose/health/split.ts';
 import { nextSteps } from '../../../../src/diagnose/next-steps.ts';
 import { causeText } from '../../../../src/diagnose/reasons/cause-text.ts';
 import { concurrentLeadersText, sizeText } from '../../../../src/diagnose/reasons/group-text.ts';
@@ -16,6 +16,7 @@ import { diffEvents } from '../../../../src/history/events.ts';
 import { targetName } from '../../../../src/model/actions/action-name.ts';
 import type { Cluster, ClusterEvent } from '../../../../src/model/cluster.ts';
 import { subjectName } from '../../../../src/model/finding.ts';
+import { serves } from '../../../../src/model/health-conditions.ts';
 import { causeOf } from '../../../../src/model/lookup.ts';
 import { caseCount } from '../../../helpers/cases.ts';
 import { reasonWithText } from '../../../helpers/reason-matcher.ts';
@@ -57,20 +58,21 @@ test('a member that is one of two leaders or reports a different group size is d
       const rivals = quorum?.faults.flatMap((one) => (one.kind === 'two-leaders' ? one.nodes : [])) ?? [];
       if (rivals.length > 0) quorumStatuses.add(quorum?.status ?? '');
       for (const one of instances.values()) {
-        if (one.split === undefined) continue;
-        kinds.add(one.split);
+        if (one.conditions.group === undefined) continue;
+        kinds.add(one.conditions.group.reason?.kind ?? '');
         expect(one).toMatchObject({ service: 'chainfire', verdict: 'degraded' });
-        expect(verdictIgnoringSplit(one)).toBe('ok');
+        expect(serves(one)).toBe(true);
         expect(one.checks.every(({ verdict }) => verdict === 'ok')).toBe(true);
         expect(nodes.get(one.node)?.verdict).not.toBe('ok');
         expect(causeOf({ causes }, one)).toMatchObject({ kind: 'split-brain' });
       }
-      for (const node of rivals) expect(instances.get(`chainfire@${node}`)?.split).toBe('two-leaders');
+      for (const node of rivals)
+        expect(instances.get(`chainfire@${node}`)?.conditions.group?.reason?.kind).toBe('two-leaders');
       expect(counts).toEqual(countVerdicts(instances.values()));
     }),
     { numRuns: caseCount(80) },
   );
-  expect([...kinds].toSorted()).toEqual(['sizes', 'two-leaders']);
+  expect([...kinds].toSorted()).toEqual(['odd-size', 'two-leaders']);
   expect([...quorumStatuses].toSorted()).toEqual(['held', 'lost']);
 });
 
@@ -128,7 +130,7 @@ describe('two leaders whose group loses its quorum', () => {
     for (const node of ['node01', 'node02']) {
       expect(after.instances.get(`chainfire@${node}`)).toMatchObject({
         verdict: 'degraded',
-        split: 'two-leaders',
+        conditions: { group: { reason: { kind: 'two-leaders' } } },
         reason: reasonWithText('two leaders: node01, node02'),
       });
     }
@@ -194,7 +196,7 @@ test('two leaders are reported even when the other members have no new data', ()
   });
   expect(state.instances.get('chainfire@node01')).toMatchObject({
     verdict: 'degraded',
-    split: 'two-leaders',
+    conditions: { group: { reason: { kind: 'two-leaders' } } },
   });
   expect(
     chainfireEventsBetween(evaluateWorld(split), state).filter((line) => !line.includes('unknown')),
@@ -222,7 +224,9 @@ describe('a member with a different group size', () => {
   /** The reasons of the dissenting members and the cause, if the nodes report these group sizes. */
   const sizeMessages = (...sizes: readonly number[]): readonly string[] => {
     const { instances, causes } = evaluateWorld(worldWithSizes(...sizes));
-    const dissenters = [...instances.values()].filter(({ split }) => split === 'sizes');
+    const dissenters = [...instances.values()].filter(
+      ({ conditions }) => conditions.group?.reason?.kind === 'odd-size',
+    );
     const why = causes.flatMap((cause) =>
       cause.kind === 'split-brain' ? [`${cause.where}: ${causeText(cause)}`] : [],
     );

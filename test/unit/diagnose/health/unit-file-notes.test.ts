@@ -70,7 +70,7 @@ describe('a unit that systemd cannot start', () => {
       });
       expect(stateWithUnit(healthyWorld(), { load, active: 'active' })).toMatchObject({
         verdict: 'degraded',
-        degradedBy: 'warning',
+        conditions: { checks: { verdict: 'ok' }, warning: { verdict: 'degraded' } },
         reason: reasonWithText(reasonWhileRunning),
       });
       expect(loadFault(makeUnit('plasmavmc', { load }))?.advice('plasmavmc.service')).toMatch(advice);

@@ -1,9 +1,11 @@
 /** Tests the advice for MariaDB that is down on all nodes, with the logs of real servers. */
+
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { recommendedActions } from '../../../../src/act/plan/fix-steps.ts';
 import { planAction } from '../../../../src/act/plan/plan.ts';
 import { plannedSteps } from '../../../../src/act/plan/steps.ts';
+import { withCondition } from '../../../../src/diagnose/health/with-condition.ts';
 import { startSafety } from '../../../../src/diagnose/steps/promotion.ts';
 import { membersOf } from '../../../../src/model/lookup.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
@@ -136,14 +138,14 @@ describe('MariaDB outages without bootstrap advice', () => {
 
   it.each([
     ['warning', true],
-    ['fault', false],
+    ['work', false],
   ] as const)(
-    'it is safe to join the one running Galera member if that has a %s: %s',
-    (degradedBy, isSafe) => {
+    'it is safe to join the one running Galera member if that has the condition %s: %s',
+    (aspect, isSafe) => {
       const cluster = evaluateWorld(outage(SEEN_BY_PORT, [STOPPED, RUNNING, STOPPED]));
       const [stopped, running] = membersOf(cluster, 'mariadb');
       if (!stopped || !running) throw new Error('mariadb lacks members');
-      const degraded = { ...running, verdict: 'degraded', degradedBy } as const;
+      const degraded = withCondition(running, aspect, { verdict: 'degraded', reason: undefined });
       const instances = new Map(cluster.instances).set(running.id, degraded);
       expect(startSafety({ ...cluster, instances }, stopped).isSafe).toBe(isSafe);
     },

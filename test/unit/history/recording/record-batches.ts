@@ -47,15 +47,7 @@ export const recordBatches = (
 export const linesOf = (file: string): readonly string[] => file.split('\n').filter((line) => line !== '');
 
 /** The evaluation without latencies, which are recorded only roughly. */
-export const comparableEvaluation = ({
-  atMs,
-  facts,
-  assessment,
-  instances,
-  services,
-  nodes,
-  ...cluster
-}: Cluster) => ({
+export const comparableEvaluation = ({ atMs, facts, instances, services, nodes, ...cluster }: Cluster) => ({
   ...cluster,
   atMs,
   services: [...services.values()],
