@@ -5,13 +5,16 @@
 
 import { errorsSince, firstErrorsBetween } from '../../analyse/error-tally.ts';
 import { failedReloadsOn } from '../../diagnose/signals/after-actions.ts';
+import { bestErrorMessage } from '../../logs/deciding-line.ts';
 import { isAboutRequest, isErrorText } from '../../logs/error-line.ts';
+import { ERROR } from '../../logs/log-types.ts';
 import { templateOf } from '../../logs/new-lines.ts';
 import type { Plan, Verb } from '../../model/action.ts';
 import { isGoodOutcome } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { ListeningSocket } from '../../model/diagnostics.ts';
 import type { UnitInspection } from '../../model/inspection-schema.ts';
+import type { ErrorPattern } from '../../model/log.ts';
 import { unitOn } from '../../model/lookup.ts';
 import { sentenceList } from '../../model/text/phrases.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
@@ -98,6 +101,20 @@ const areWorkersReplaced = (before: UnitInspection, { workers }: UnitInspection)
   );
 };
 
+/** The message that best explains these errors. A program often follows the reason with a bare "loading failed". */
+const bestMessageOf = (errors: readonly ErrorPattern[]): string | undefined =>
+  bestErrorMessage(
+    errors.map(({ unit, text, lastMs }) => ({
+      unit,
+      text,
+      atMs: lastMs,
+      priority: ERROR,
+      from: 'unit',
+      lines: [],
+      isTrace: false,
+    })),
+  );
+
 /** Returns the result that the workers or the log prove for a reload; undefined if they prove nothing. */
 const reloadEvidence = (turn: Turn, before: UnitInspection, after: UnitInspection): ActionEnd | undefined => {
   if (areWorkersReplaced(before, after))
@@ -109,10 +126,13 @@ const reloadEvidence = (turn: Turn, before: UnitInspection, after: UnitInspectio
   const newErrors = failedReloadsOn(turn.before, target.node).some((failed) => failed.unit === unit)
     ? after.log.errors.filter(({ lastMs }) => lastMs > lastLineMs)
     : errorsSince(after.log.errors, lastLineMs + 1, errors);
-  const error = newErrors.findLast(
-    ({ isDefinite, text }) => isDefinite && ABOUT_RELOAD.test(text) && !isAboutRequest(text),
+  const message = bestMessageOf(
+    newErrors.filter(
+      ({ isDefinite, text }) => isDefinite && ABOUT_RELOAD.test(text) && !isAboutRequest(text),
+    ),
   );
-  return error && { outcome: 'failed', message: `logged after the reload: ${sanitiseLine(error.text, 200)}` };
+  if (message === undefined) return undefined;
+  return { outcome: 'failed', message: `logged after the reload: ${sanitiseLine(message, 200)}` };
 };
 
 /** Counts the quorum leaders among the instances that the plan restarts. */

@@ -43,7 +43,7 @@ it('an action on known hosts logs in to each of them once, and skips discovery',
   const { run, untilKnown } = operator();
   await untilKnown();
   const { stdout, log, hasDiscovered } = await run('restart', 'php8.2-fpm', '--rolling', '--yes');
-  expect(stdout).toMatch(/^succeeded: .* node0\d and node0\d are healthy/mu);
+  expect(stdout).toMatch(/^succeeded: .* node0\d and node0\d are running/mu);
   expect(hasDiscovered).toBe(false);
   expect(log.split('\n').filter((line) => /\bssh\b.*node01.*state\W+up\b/u.test(line))).toHaveLength(1);
 });

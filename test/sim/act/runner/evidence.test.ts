@@ -42,8 +42,8 @@ const inspection = (processes: Processes, ...texts: readonly string[]): RawInspe
 const inspectInOrder = (inspections: RawInspection[]) => () =>
   (inspections.length > 1 ? inspections.shift() : inspections[0]) as RawInspection;
 
-/** Reloads a unit, and returns the outcome. */
-const reloadOutcome = async (inspections: RawInspection[], statusText = 'Ready.') => {
+/** Reloads a unit, and returns the finished action. */
+const reload = async (inspections: RawInspection[], statusText = 'Ready.') => {
   const facts = { invocation: 'before', canReload: true, mainPid: 1, statusText: 'Ready.' };
   const { server, runner, planOf, poller } = await setUpRunner({
     units: { [UNIT]: facts },
@@ -54,8 +54,10 @@ const reloadOutcome = async (inspections: RawInspection[], statusText = 'Ready.'
     reply(0);
   });
   const target = { kind: 'instance', service: 'fiberlb', node: 'node02' } as const;
-  return (await runner.execute(planOf({ verb: 'reload', target }))).outcome;
+  return runner.execute(planOf({ verb: 'reload', target }));
 };
+
+const reloadOutcome = async (...args: Parameters<typeof reload>) => (await reload(...args)).outcome;
 
 // biome-ignore format: one case in a line
 it.each<[string, string, Processes, Processes]>([
@@ -90,6 +92,12 @@ it.each([
   expect(await reloadOutcome([inspection(POSTGRES, 'ready'), inspection(POSTGRES, 'ready', line)])).toBe(
     outcome,
   );
+});
+
+it('a rejected reload quotes the error that gives the reason, and not the summary after it', async () => {
+  const reason = 'invalid value "1" for parameter bogus in configuration (/etc/pgbouncer/pgbouncer.ini:9)';
+  const after = inspection({}, 'ready', `ERROR ${reason}`, 'WARNING config file loading failed');
+  expect((await reload([inspection({}, 'ready'), after])).message).toContain(reason);
 });
 
 it.each([
