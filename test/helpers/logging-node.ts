@@ -3,7 +3,16 @@
  * without root, on a temporary folder in place of `/`. Only `systemctl`, `journalctl` and the clock are replaced.
  */
 import { spawnSync } from 'node:child_process';
-import { appendFileSync, chmodSync, mkdirSync, mkdtempSync, realpathSync, rmSync, utimesSync } from 'node:fs';
+import {
+  appendFileSync,
+  chmodSync,
+  mkdirSync,
+  mkdtempSync,
+  realpathSync,
+  rmSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { onTestFinished } from 'vitest';
@@ -79,11 +88,16 @@ export const loggingNode = ({ command, files = {}, service = '' }: Setup) => {
   const execStart = `ExecStart={ path=${command.split(' ')[0]} ; argv[]=${command} ; ignore_errors=no ; pid=0 }`;
   write(
     '/bin/systemctl',
-    `#!/bin/sh\nprintf '%s\\n' Id=nginx.service ActiveState=active '${execStart}'\n`,
+    `#!/bin/sh\nprintf '%s\\n' Id=nginx.service ActiveState=$(cat ROOT/state) '${execStart}'\n`,
     0o755,
   );
   write('/bin/journalctl', JOURNALCTL, 0o755);
-  for (const [path, text] of Object.entries({ '/journal': '', '/var/log/wtmp': '', ...files }))
+  for (const [path, text] of Object.entries({
+    '/journal': '',
+    '/state': 'active',
+    '/var/log/wtmp': '',
+    ...files,
+  }))
     write(path, text);
 
   const runLine = async (line: string) => {
@@ -117,11 +131,12 @@ services:
     ${service}
 `);
   const units = [makeUnit('nginx')];
+  const snapshot = { atMs: nowMs, units };
   const clock = { ...systemClock, now: () => nowMs, monotonic: () => nowMs };
   const collect = collectorOn(
     logFilesCollector,
     {},
-    { shell, topology, clock, units: ['nginx.service'], snapshot: { atMs: nowMs, units } },
+    { shell, topology, clock, units: ['nginx.service'], snapshot },
   );
   const healthy = withObservations(
     withSnapshot(afterPolls(worldWithNodes(1, ['nginx'], topology), 8), 'node01', units),
@@ -158,5 +173,11 @@ services:
   /** Adds a line to the journal, as `journalctl -o short-unix` prints it. */
   const journal = (line: string): void =>
     write('/journal', `${(nowMs / 1000).toFixed(6)} node01 web[7]: ${line.trimEnd()}\n`);
-  return { root, write, journal, read, pass, watch };
+
+  /** Changes the state that systemd reports for the unit. */
+  const setState = (active: 'active' | 'inactive'): void => {
+    writeFileSync(`${root}/state`, active);
+    snapshot.units = [makeUnit('nginx', { active })];
+  };
+  return { root, write, journal, read, pass, watch, setState };
 };

@@ -149,9 +149,10 @@ const journalRange = (unit: UnitName, { files, nowMs }: FoundLogs, state: State)
   const lastReadSeconds = state.journalTimes.get(unit);
   const until = nowMs / 1000;
   // Each reading of a container costs a process, so the requests of health checks do not keep it at full speed.
+  // The quality of a log is forgotten while its unit is down, but the requests after a restart must be counted at once.
   const hasRequests = isContainer(unit)
     ? until - (state.lastVisits.get(unit) ?? 0) < IDLE_MS / 1000
-    : (state.qualities.get(unit)?.understood ?? 0) > 0;
+    : state.lastVisits.has(unit) || (state.qualities.get(unit)?.understood ?? 0) > 0;
   if (!hasRequests && settings.length === 0 && until - (lastReadSeconds ?? 0) < IDLE_MS / 1000)
     return undefined;
   const range = {

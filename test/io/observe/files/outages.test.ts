@@ -303,6 +303,16 @@ describe('server-specific log interpretation', () => {
     });
   });
 
+  it('requests in the journal are counted again at once after a restart', async () => {
+    const node = loggingNode({ command: '/usr/bin/python3 /srv/app.py' });
+    await node.watch(30, (atMs) => node.journal(combinedLogLine(atMs, '/orders', 200)));
+    node.setState('inactive');
+    await node.watch(5, () => {});
+    node.setState('active');
+    const readings = await node.watch(25, (atMs) => node.journal(combinedLogLine(atMs, '/orders', 500)));
+    expect(readings.at(-1)).toMatchObject({ verdict: 'down' });
+  });
+
   it('when Caddy has an error log but no access log, its requests are reported as a blind spot, not as an outage', async () => {
     const node = loggingNode(caddy);
     node.pass(60, () => node.journal(caddyLine('http.log.error', '/orders', 502, 0.01)));
