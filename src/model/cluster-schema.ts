@@ -64,7 +64,7 @@ export const pushedEventsSchema = z.object({
 /** Events that a node has pushed over its ssh connection. */
 export type PushedEvents = Shape<typeof pushedEventsSchema>;
 
-export const blockerSchema = z.object({ service: z.string(), node: z.string().optional() });
+const blockerSchema = z.object({ service: z.string(), node: z.string().optional() });
 /** What blocks an instance: another instance, or a whole service that lost its quorum. */
 export type Blocker = Shape<typeof blockerSchema>;
 

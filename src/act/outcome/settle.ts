@@ -24,7 +24,7 @@ export type Waiting = WaitOptions & { readonly [WAITING]: true };
 /** The answer of a look that has not decided yet. */
 export const waiting = (options: WaitOptions = {}): Waiting => ({ ...options, [WAITING]: true });
 
-export const isWaiting = (value: unknown): value is Waiting =>
+const isWaiting = (value: unknown): value is Waiting =>
   typeof value === 'object' && value !== null && WAITING in value;
 
 export type Moment = {

@@ -90,7 +90,8 @@ describe('verdicts', () => {
         const { unit, reason } = instance;
         const isSoonDown = reason?.kind === 'stopping' || (unit !== undefined && isCrashing(unit));
         if (reason?.kind === 'duplicate') continue;
-        if (instance.checks.length > 0 && allChecksPass && !isSoonDown) expect(passesChecks(instance)).toBe(true);
+        if (instance.checks.length > 0 && allChecksPass && !isSoonDown)
+          expect(passesChecks(instance)).toBe(true);
       }
     });
   });
