@@ -9,6 +9,7 @@ import type { Plan } from '../../model/action.ts';
 import { isVerb, verbs } from '../../model/actions/verbs.ts';
 import type { Inventory, NodeName } from '../../model/inventory.ts';
 import { formatAge } from '../../model/text/durations.ts';
+import { touchedUnits } from '../plan/conflicts.ts';
 import {
   type AuditEntry,
   displayedVerbOf,
@@ -25,11 +26,10 @@ const MAX_LISTED_ACTIONS = 2;
 const pastTense = (verb: string): string => (isVerb(verb) ? verbs[verb].pastTense : `did ${verb}:`);
 
 /** Whether the entry is on the plan's node, and affects the same units or the whole node. */
-const overlapsPlan = (entry: AuditEntry, { target, units, propagatesTo, starts }: Plan): boolean => {
-  if (entry.node !== target.node || entry.units.length === 0) return false;
-  if (target.kind === 'node' || entry.target === entry.node) return true;
-  const planUnits = [...units, ...propagatesTo, ...starts];
-  return [...entry.units, ...entry.propagatesTo].some((unit) => planUnits.includes(unit));
+const overlapsPlan = (entry: AuditEntry, plan: Plan): boolean => {
+  if (entry.node !== plan.target.node || entry.units.length === 0) return false;
+  if (plan.target.kind === 'node' || entry.target === entry.node) return true;
+  return [...entry.units, ...entry.propagatesTo].some((unit) => touchedUnits(plan).includes(unit));
 };
 
 const endingText = ({ end }: AuditEntry): string => {
@@ -128,9 +128,8 @@ const isResetBeforeStart = (
 const unitsSharedWith = ({ node, units }: LoggedSudoCommand, plan: Plan): readonly string[] | undefined => {
   if (node !== plan.target.node) return;
   if (units.length === 0) return [];
-  const planUnits = [...plan.units, ...plan.propagatesTo, ...plan.starts];
   const sharedUnits =
-    plan.target.kind === 'node' ? units : units.filter((unit) => namesUnit(unit, planUnits));
+    plan.target.kind === 'node' ? units : units.filter((unit) => namesUnit(unit, touchedUnits(plan)));
   return sharedUnits.length === 0 ? undefined : sharedUnits;
 };
 

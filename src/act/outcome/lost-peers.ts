@@ -5,11 +5,10 @@ import type { Plan, Risk } from '../../model/action.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import { membersOf } from '../../model/lookup.ts';
-import { changedUnits } from '../../model/planned-change.ts';
 import { withLocalProxies } from '../../model/pool-members.ts';
 import { isSystemOrJob, serviceByName } from '../../model/topology/graph.ts';
-import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
 import { hasFailed } from '../../model/unit-state.ts';
+import { changedInstances } from '../plan/changed-instances.ts';
 import type { ActionEnd } from './goal.ts';
 import { polling } from './settle.ts';
 import { healthStatus } from './unit-status.ts';
@@ -63,9 +62,7 @@ const reliesOnPeers = ({ topology }: Cluster, instance: InstanceState): boolean 
 };
 
 const instancesWithStandIns = (cluster: Cluster, plan: Plan): readonly InstanceState[] =>
-  instancesWithUnits(cluster, plan.target.node, changedUnits(plan.changes)).filter((instance) =>
-    reliesOnPeers(cluster, instance),
-  );
+  changedInstances(cluster, plan.changes).filter((instance) => reliesOnPeers(cluster, instance));
 
 /** Whether the action leaves its services to their peers, and the operator has not accepted an outage. */
 const needsPeerAfterwards = ({ verb, risk }: Plan): boolean =>

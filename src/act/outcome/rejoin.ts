@@ -7,14 +7,14 @@ import type { Plan } from '../../model/action.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { isSshUp, membersOf } from '../../model/lookup.ts';
-import { changedUnits, changesOfKind } from '../../model/planned-change.ts';
+import { changesOfKind } from '../../model/planned-change.ts';
 import { formatAge } from '../../model/text/durations.ts';
 import { plural } from '../../model/text/phrases.ts';
 import { serviceByName, serviceByUnit } from '../../model/topology/graph.ts';
-import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
 import type { Service } from '../../model/topology.ts';
 import { isUp } from '../../model/unit-state.ts';
 import { longestExclusion, poolMemberships, rejectingPool } from '../plan/balancers.ts';
+import { changedInstances } from '../plan/changed-instances.ts';
 import { commandTimeoutMs } from '../run/runner-options.ts';
 import { withNotes } from './goal.ts';
 import { waiting } from './settle.ts';
@@ -112,17 +112,18 @@ const rejectionText = (cluster: Cluster, { id, node }: InstanceState): string | 
   return pool === undefined ? [] : `${pool} does not use ${node} yet`;
 };
 
-const restartedInstances = (cluster: Cluster, { target, changes }: Plan): readonly InstanceState[] => {
-  const restarts = changesOfKind(changes, 'restart').filter(({ staysDown }) => staysDown === undefined);
-  return instancesWithUnits(cluster, target.node, changedUnits(restarts));
-};
+const restartedInstances = (cluster: Cluster, { changes }: Plan): readonly InstanceState[] =>
+  changedInstances(
+    cluster,
+    changesOfKind(changes, 'restart').filter(({ staysDown }) => staysDown === undefined),
+  );
 
 /** The instances whose reload may end open requests, which nginx counts as failures. */
-const reloadedInstances = (cluster: Cluster, { target, changes }: Plan): readonly InstanceState[] => {
+const reloadedInstances = (cluster: Cluster, { changes }: Plan): readonly InstanceState[] => {
   const reloads = changesOfKind(changes, 'reload').filter(
     ({ unit }) => !serviceByUnit(cluster.topology, unit)?.keepsOldConfiguration,
   );
-  return instancesWithUnits(cluster, target.node, changedUnits(reloads));
+  return changedInstances(cluster, reloads);
 };
 
 /** Reads, before a command, how the instances that it restarts are connected. A failed reading is repeated once. */

@@ -7,9 +7,9 @@ import { membersOf } from '../../model/lookup.ts';
 import { changedUnits, changesOfKind, interruptedUnits } from '../../model/planned-change.ts';
 import { plural, sentenceList } from '../../model/text/phrases.ts';
 import { allDependencies } from '../../model/topology/graph.ts';
-import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import { isUp } from '../../model/unit-state.ts';
+import { changedInstances } from '../plan/changed-instances.ts';
 
 type Counts = { readonly service: ServiceName; readonly requests: number; readonly errors: number };
 
@@ -48,7 +48,7 @@ export const requestCostText = (
 ): string | undefined => {
   const { topology } = after;
   const instancesOf = (unitsOf: typeof changedUnits) =>
-    plans.flatMap(({ target, changes }) => instancesWithUnits(after, target.node, unitsOf(changes)));
+    plans.flatMap(({ changes }) => changedInstances(after, changes, unitsOf));
   const changed = new Set(instancesOf(changedUnits).map(({ service }) => service));
   const [counts] = countsBetween(before, after)
     .map((one) => ({ ...one, dependencies: allDependencies(topology, one.service) }))

@@ -15,11 +15,10 @@ import type { Plan } from '../../model/action.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { isSshUp, membersOf } from '../../model/lookup.ts';
-import { changedUnits } from '../../model/planned-change.ts';
 import { formatAge } from '../../model/text/durations.ts';
 import { allDependencies } from '../../model/topology/graph.ts';
-import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
 import type { ServiceName } from '../../model/topology.ts';
+import { changedInstances } from '../plan/changed-instances.ts';
 import { type Waiting, waiting } from './settle.ts';
 import { hasWeakChecks } from './unit-status.ts';
 import { type Look, type Turn, type Verifier, worsened } from './verifier.ts';
@@ -68,10 +67,8 @@ export const worsenedRequestsText = (
 };
 
 /** Whether requests fail at a service that the plan changes, or at one that depends on such a service. */
-export const hasOwnFailingRequests = (cluster: Cluster, { target, changes }: Plan): boolean => {
-  const changed = instancesWithUnits(cluster, target.node, changedUnits(changes)).map(
-    ({ service }) => service,
-  );
+export const hasOwnFailingRequests = (cluster: Cluster, { changes }: Plan): boolean => {
+  const changed = changedInstances(cluster, changes).map(({ service }) => service);
   return servicesWithFailures(cluster).some(({ service }) =>
     [service, ...allDependencies(cluster.topology, service)].some((name) => changed.includes(name)),
   );

@@ -8,10 +8,10 @@ import type { Plan } from '../../model/action.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import { passesChecks } from '../../model/health-conditions.ts';
 import { membersOf } from '../../model/lookup.ts';
-import { changedUnits, changesOfKind } from '../../model/planned-change.ts';
+import { changesOfKind } from '../../model/planned-change.ts';
 import { serviceByName } from '../../model/topology/graph.ts';
-import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
 import type { ServiceName } from '../../model/topology.ts';
+import { changedInstances } from './changed-instances.ts';
 
 /** The times between which the operator can choose, ms. The first is the default. */
 export const CANARY_CHOICES_MS = [30_000, 10_000, 0] as const;
@@ -21,12 +21,8 @@ export const CANARY_STAGE = 'canary';
 
 /** Returns the instances that get new code or a new configuration. One that stays drained proves and serves nothing. */
 const renewedInstances = (cluster: Cluster, plans: readonly Plan[]): readonly InstanceState[] =>
-  plans.flatMap(({ target, changes, drains = [] }) =>
-    instancesWithUnits(
-      cluster,
-      target.node,
-      changedUnits(changesOfKind(changes, 'restart', 'reload')),
-    ).filter((instance) =>
+  plans.flatMap(({ changes, drains = [] }) =>
+    changedInstances(cluster, changesOfKind(changes, 'restart', 'reload')).filter((instance) =>
       drainsInFrontOf(cluster, instance).every(({ name }) => drains.some((one) => one.name === name)),
     ),
   );

@@ -16,13 +16,13 @@ import type { Drain } from '../../model/drain-schema.ts';
 import { instanceSubject } from '../../model/finding.ts';
 import { isSshUp, membersOf, nodeByName } from '../../model/lookup.ts';
 import { maintenanceFor } from '../../model/maintenance-windows.ts';
-import { changedUnits, changesOfKind, interruptedUnits, startedUnits } from '../../model/planned-change.ts';
+import { changesOfKind, interruptedUnits, startedUnits } from '../../model/planned-change.ts';
 import { withLocalProxies } from '../../model/pool-members.ts';
 import { serviceByName, serviceByUnit } from '../../model/topology/graph.ts';
-import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
 import type { Service } from '../../model/topology.ts';
 import { isUp, staysDown } from '../../model/unit-state.ts';
 import { balancerNodesFor, type PoolMembership, poolMemberships } from './balancers.ts';
+import { changedInstances } from './changed-instances.ts';
 import type { ChangeSet } from './changes.ts';
 import type { ForecastScope } from './forecast.ts';
 
@@ -163,12 +163,9 @@ const decisionsFor = (
   ];
 };
 
-const instancesWith = (cluster: Cluster, { node }: ChangeSet, changes: ChangeSet['changes']) =>
-  instancesWithUnits(cluster, node, changedUnits(changes));
-
 /** Returns the instances that get the requests of a server, and that are still stopped or crashing after the action. */
-const stoppedOnPath = ({ cluster, node, changes }: DrainInput, front: InstanceState) => {
-  const started = instancesWithUnits(cluster, node, startedUnits(changes));
+const stoppedOnPath = ({ cluster, changes }: DrainInput, front: InstanceState) => {
+  const started = changedInstances(cluster, changes, startedUnits);
   return instancesBehind(cluster, front).filter(
     (instance) => instance.unit && staysDown(instance.unit) && !started.includes(instance),
   );
@@ -196,9 +193,9 @@ const serverDecisions = (input: DrainInput): readonly ServerDecision[] => {
   const roughReloads = changesOfKind(changes, 'reload').filter(
     ({ unit }) => !serviceByUnit(topology, unit)?.keepsOldConfiguration,
   );
-  const interrupted = instancesWith(cluster, input, [...changesOfKind(changes, 'restart'), ...roughReloads]);
+  const interrupted = changedInstances(cluster, [...changesOfKind(changes, 'restart'), ...roughReloads]);
   const relevantChanges = changesOfKind(changes, 'restart', 'reload', 'start', 'drain', 'undrain');
-  const instances = instancesWith(cluster, input, relevantChanges);
+  const instances = changedInstances(cluster, relevantChanges);
   return instances
     .flatMap((instance) =>
       decisionsFor(input, instance, interrupted.includes(instance) && isUp(instance.unit)),
@@ -242,7 +239,7 @@ export const undrainHazards = (changeSet: ChangeSet): readonly string[] => {
 /** Warns of a stop behind a server that the operator may still take for drained. */
 export const vanishedDrainHazards = (input: ChangeSet): readonly string[] => {
   const { cluster, changes } = input;
-  const serverNames = instancesWith(cluster, input, changesOfKind(changes, 'stop', 'kill'))
+  const serverNames = changedInstances(cluster, changesOfKind(changes, 'stop', 'kill'))
     .flatMap((instance) => poolMemberships(cluster, instance))
     .map(({ backend, server, balancer }) => haproxyDrainName(backend.name, server.name, balancer.instance));
   return vanishedDrains(cluster)
@@ -252,7 +249,7 @@ export const vanishedDrainHazards = (input: ChangeSet): readonly string[] => {
 
 /** Whether each service that the plan changes works on another node, together with the proxies in front of it. */
 export const hasWorkingPeers = (cluster: Cluster, { target, changes }: Plan): boolean =>
-  instancesWithUnits(cluster, target.node, changedUnits(changes))
+  changedInstances(cluster, changes)
     .map(({ service }) => membersOf(cluster, service).filter(({ node }) => node !== target.node))
     .every(
       (peers) =>

@@ -27,6 +27,7 @@ import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
 import type { Service, UnitName } from '../../model/topology.ts';
 import { isDownForGood, isUp } from '../../model/unit-state.ts';
 import { forgottenDrainHazards } from './balancer-reload.ts';
+import { changedInstances } from './changed-instances.ts';
 import type { ChangeSet } from './changes.ts';
 import { managedHazards } from './cluster-manager-hazards.ts';
 import { drainsOf, undrainHazards, vanishedDrainHazards } from './drains.ts';
@@ -90,11 +91,11 @@ const failoverHazards = (input: HazardInput): readonly string[] =>
     .flatMap((service) => failoverHazard(input, service) ?? []);
 
 /** Warns of each member of a replicated group that the action starts, unless that start is proved to lose no data. */
-export const promotionHazards = ({ cluster, node, changes }: ChangeSet): readonly string[] => [
-  ...instancesWithUnits(cluster, node, startedUnits(changes)).flatMap(
+export const promotionHazards = ({ cluster, changes }: ChangeSet): readonly string[] => [
+  ...changedInstances(cluster, changes, startedUnits).flatMap(
     (instance) => promotionHazard(cluster, instance) ?? [],
   ),
-  ...instancesWithUnits(cluster, node, changedUnits(changesOfKind(changes, 'thaw'))).flatMap(
+  ...changedInstances(cluster, changesOfKind(changes, 'thaw')).flatMap(
     (instance) => thawHazard(cluster, instance) ?? [],
   ),
 ];

@@ -34,7 +34,7 @@ import { settingValues } from '../../model/propagation.ts';
 import type { SshLineSettings } from '../../model/text/shell-quote.ts';
 import { expectedStartupMs, serviceByUnit } from '../../model/topology/graph.ts';
 import { isUserUnit } from '../../model/topology/service-units.ts';
-import { instancesWithUnits, isSameService, topologyOn } from '../../model/topology/shared-unit-names.ts';
+import { isSameService, topologyOn } from '../../model/topology/shared-unit-names.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { isRunnableJob } from '../../model/unit-state.ts';
 import {
@@ -46,6 +46,7 @@ import {
 } from './affected-units.ts';
 import { projectAfterAttempt } from './attempts.ts';
 import { uncheckedServerEffects } from './balancer-reload.ts';
+import { changedInstances } from './changed-instances.ts';
 import type { ChangeSet } from './changes.ts';
 import { changeSetOf, withUnitsToVerify } from './changes.ts';
 import { configTestRefusals, configTestsOf } from './config-tests.ts';
@@ -256,7 +257,7 @@ const repairedInstances = ({ cluster, target, doneBefore = [] }: PlanInput): Rea
   new Set(
     doneBefore
       .filter((plan) => plan.target.node !== target.node)
-      .flatMap((plan) => instancesWithUnits(cluster, plan.target.node, startedUnits(plan.changes)))
+      .flatMap((plan) => changedInstances(cluster, plan.changes, startedUnits))
       .map(({ id }) => id),
   );
 

@@ -17,9 +17,9 @@ import {
 import { portsOf, serviceByName, serviceByUnit } from '../../model/topology/graph.ts';
 import { isDatabase } from '../../model/topology/replication.ts';
 import { hasUnit } from '../../model/topology/service-units.ts';
-import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
 import type { Service } from '../../model/topology.ts';
 import { isInactive, isUp, unitIn } from '../../model/unit-state.ts';
+import { changedInstances } from './changed-instances.ts';
 import type { ChangeSet } from './changes.ts';
 import { isOneShotUnit } from './one-shots.ts';
 
@@ -60,9 +60,9 @@ export const anonymousStopWarnings = (
   cluster: Cluster,
   changes: readonly PlannedChange[],
 ): readonly string[] =>
-  changesOfKind(changes, 'start', 'restart')
-    .flatMap(({ node, unit }) => instancesWithUnits(cluster, node, [unit]))
-    .flatMap((instance) => (isStopLogRead(cluster, instance) && anonymousStopText(cluster, instance)) || []);
+  changedInstances(cluster, changesOfKind(changes, 'start', 'restart')).flatMap(
+    (instance) => (isStopLogRead(cluster, instance) && anonymousStopText(cluster, instance)) || [],
+  );
 
 /**
  * Warns of a start that lets clients in while a colleague may rely on their absence. The operator may undo a stop of
@@ -131,9 +131,9 @@ export const unknownCommandRuns = (input: ChangeSet): readonly (UnitChange & { r
 
 /** Returns one sentence for each such start. */
 export const startHazards = (input: ChangeSet): readonly string[] => {
-  const { cluster, node, changes } = input;
+  const { cluster, changes } = input;
   return [
-    ...instancesWithUnits(cluster, node, startedUnits(changes)).flatMap((instance) =>
+    ...changedInstances(cluster, changes, startedUnits).flatMap((instance) =>
       [manualStopHazard, untriedFileHazard].flatMap((find) => find(cluster, instance) ?? []),
     ),
     ...unknownCommandRuns(input).map(({ hazard }) => hazard),

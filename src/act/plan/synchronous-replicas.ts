@@ -9,11 +9,11 @@ import { fieldsOf, responseValues } from '../../model/checks/kinds.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { membersOf } from '../../model/lookup.ts';
-import { changedUnits, type PlannedChange } from '../../model/planned-change.ts';
+import type { PlannedChange } from '../../model/planned-change.ts';
 import { replicatesAsynchronously } from '../../model/topology/replication.ts';
-import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
 import type { Service } from '../../model/topology.ts';
 import { isUp } from '../../model/unit-state.ts';
+import { changedInstances } from './changed-instances.ts';
 
 const SWITCHED_OFF = /^(?:off|false)$/iu;
 
@@ -82,8 +82,7 @@ export const waitingWritesText = (
 /** Returns the nodes whose answers decide whether writes wait during these changes. */
 export const primaryNodesFor = (cluster: Cluster, changes: readonly PlannedChange[]): ReadonlySet<NodeName> =>
   new Set(
-    changes
-      .flatMap((change) => instancesWithUnits(cluster, change.node, changedUnits([change])))
+    changedInstances(cluster, changes)
       .flatMap(({ service }) => membersOf(cluster, service).filter(isPrimary))
       .filter((primary) => commitsSynchronously(cluster, primary) !== undefined)
       .map(({ node }) => node),

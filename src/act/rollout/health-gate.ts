@@ -19,7 +19,6 @@ import { instancesOfTarget, isSshUp, membersOf } from '../../model/lookup.ts';
 import { interruptedUnits } from '../../model/planned-change.ts';
 import { sentenceList } from '../../model/text/phrases.ts';
 import { serviceByName } from '../../model/topology/graph.ts';
-import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import { votesAmong } from '../../model/votes.ts';
 import {
@@ -29,6 +28,7 @@ import {
   worsenedRequestsText,
 } from '../outcome/requests.ts';
 import { rejectingPool } from '../plan/balancers.ts';
+import { changedInstances } from '../plan/changed-instances.ts';
 import { balancerObstacle } from '../plan/peers.ts';
 
 /** The state of the cluster that the gate compares with. */
@@ -301,55 +301,55 @@ export const whyGateIsClosed = (
   );
 };
 
-/**
- * Returns what the `due` steps wait for while a `finished` target still has its fault, such as failing requests. Their
- * plain yes may rest on that repair. Undefined if another instance is healthy, or if the operator has accepted a risk.
- */
-export const unrepairedObjection = (
-  cluster: Cluster,
-  finished: readonly ActionTarget[],
-  due: readonly Plan[],
-): string | undefined => {
-  const interruptedInstances = due.flatMap(({ target, changes }) =>
-    instancesWithUnits(cluster, target.node, interruptedUnits(changes)),
-  );
+/** The instances that the finished steps have acted on, and those that the due steps interrupt. */
+type Handover = {
+  readonly finished: readonly InstanceState[];
+  readonly interrupted: readonly InstanceState[];
+};
+
+/** A finished instance must have lost its fault, such as failing requests, unless another one can take over. */
+const unrepairedObjection = (cluster: Cluster, { finished, interrupted }: Handover): string | undefined => {
   const isNeeded = ({ service }: InstanceState): boolean =>
-    interruptedInstances.some((instance) => instance.service === service) &&
+    interrupted.some((instance) => instance.service === service) &&
     !membersOf(cluster, service).some(
-      (instance) =>
-        canTakeOver(instance) &&
-        rejectingPool(cluster, instance) === undefined &&
-        !interruptedInstances.includes(instance),
+      (one) => canTakeOver(one) && rejectingPool(cluster, one) === undefined && !interrupted.includes(one),
     );
-  const faultyInstance = finished
-    .flatMap((target) => instancesOfTarget(cluster, target))
-    .find((instance) => (instance.conditions.work || rejectingPool(cluster, instance)) && isNeeded(instance));
-  if (faultyInstance === undefined || due.every(({ confirmationText }) => confirmationText !== undefined))
-    return undefined;
+  const faultyInstance = finished.find(
+    (one) => (one.conditions.work || rejectingPool(cluster, one)) && isNeeded(one),
+  );
+  if (faultyInstance === undefined) return undefined;
   const pool = rejectingPool(cluster, faultyInstance);
   const fault = pool === undefined ? reasonText(faultyInstance.reason) : `${pool} does not use it yet`;
   return `waiting for ${faultyInstance.service} on ${faultyInstance.node}: ${fault}`;
 };
 
 /**
- * Returns what the `due` steps wait for while a balancer is not seen to use a `finished` target again. Its access log
- * is read only every few seconds, and the guard would refuse the next step on the older reading.
+ * A balancer must be seen to use a finished instance again. Its access log is read only every few seconds, and the
+ * guard would refuse the next step on the older reading.
  */
-export const unusedServerObjection = (
+const unusedServerObjection = (cluster: Cluster, { finished, interrupted }: Handover): string | undefined => {
+  const [obstacle] = interrupted.flatMap((instance) => {
+    const service = serviceByName(cluster.topology, instance.service);
+    const peers = membersOf(cluster, instance.service).filter((one) => !interrupted.includes(one));
+    if (service === undefined || !peers.some((peer) => finished.includes(peer))) return [];
+    return balancerObstacle({ cluster, service, instance, peers, repairedBefore: new Set() }) ?? [];
+  });
+  return obstacle && `waiting for the load balancer: ${obstacle}`;
+};
+
+/**
+ * Returns what the `due` steps wait for while the `finished` targets cannot take over from them, on which their plain
+ * yes may rest. Undefined if they can, or if the operator has accepted a risk.
+ */
+export const handoverObjection = (
   cluster: Cluster,
   finished: readonly ActionTarget[],
   due: readonly Plan[],
 ): string | undefined => {
-  const finishedInstances = finished.flatMap((target) => instancesOfTarget(cluster, target));
-  const interruptedInstances = due.flatMap(({ target, changes }) =>
-    instancesWithUnits(cluster, target.node, interruptedUnits(changes)),
-  );
-  const [obstacle] = interruptedInstances.flatMap((instance) => {
-    const service = serviceByName(cluster.topology, instance.service);
-    const peers = membersOf(cluster, instance.service).filter((one) => !interruptedInstances.includes(one));
-    if (service === undefined || !peers.some((peer) => finishedInstances.includes(peer))) return [];
-    return balancerObstacle({ cluster, service, instance, peers, repairedBefore: new Set() }) ?? [];
-  });
-  const isAccepted = due.every(({ confirmationText }) => confirmationText !== undefined);
-  return obstacle === undefined || isAccepted ? undefined : `waiting for the load balancer: ${obstacle}`;
+  if (due.every(({ confirmationText }) => confirmationText !== undefined)) return undefined;
+  const handover = {
+    finished: finished.flatMap((target) => instancesOfTarget(cluster, target)),
+    interrupted: due.flatMap(({ changes }) => changedInstances(cluster, changes, interruptedUnits)),
+  };
+  return unrepairedObjection(cluster, handover) ?? unusedServerObjection(cluster, handover);
 };

@@ -21,13 +21,7 @@ import { RECOVERING, stepLabel } from '../plan/rollout-text.ts';
 import type { ExecuteOptions, Runner } from '../run/run.ts';
 import type { RunnerOptions } from '../run/runner-options.ts';
 import { dueFixStep, fixBaseline, fixStepObstacle, hasOutageEnded, isRecovering } from './fix.ts';
-import {
-  type Baseline,
-  baselineOf,
-  unrepairedObjection,
-  unusedServerObjection,
-  whyGateIsClosed,
-} from './health-gate.ts';
+import { type Baseline, baselineOf, handoverObjection, whyGateIsClosed } from './health-gate.ts';
 import { inRolloutOrder, roleOf } from './order.ts';
 import { doneSummary, failedSummary, notFixedText, skippedStepsText, stoppedSummary } from './summary.ts';
 
@@ -275,10 +269,7 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
     const requestsSinceMs = Math.min(servesSinceMs, sinceMs);
     return (
       whyGateIsClosed(requiredState, cluster, sinceMs, touchedNodes(), nextNodes, requestsSinceMs) ??
-      (isNonDisruptiveFix
-        ? undefined
-        : (unrepairedObjection(cluster, succeededTargets, duePlans) ??
-          unusedServerObjection(cluster, succeededTargets, duePlans)))
+      (isNonDisruptiveFix ? undefined : handoverObjection(cluster, succeededTargets, duePlans))
     );
   };
 

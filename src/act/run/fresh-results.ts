@@ -15,10 +15,10 @@ import { changedUnits, changesOfKind, interruptedUnits } from '../../model/plann
 import { shortList } from '../../model/text/phrases.ts';
 import { dependenciesOf, dependentsOf, transitiveClosure } from '../../model/topology/graph.ts';
 import { replicatesAsynchronously } from '../../model/topology/replication.ts';
-import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
 import { isOutOfService } from '../../model/unit-state.ts';
 import { waitByWallClock } from '../../observe/ssh/wait.ts';
 import { polling, settle } from '../outcome/settle.ts';
+import { changedInstances } from '../plan/changed-instances.ts';
 import type { RunnerOptions } from './runner-options.ts';
 
 /** How long the members have to answer. Time in which this process was stalled does not count. */
@@ -67,7 +67,7 @@ const mayInterrupt = (cluster: Cluster, { target, changes }: Plan): boolean =>
  */
 const relevantInstances = (cluster: Cluster, plan: Plan): readonly InstanceState[] => {
   const { topology } = cluster;
-  const affectedInstances = instancesWithUnits(cluster, plan.target.node, changedUnits(plan.changes));
+  const affectedInstances = changedInstances(cluster, plan.changes);
   const names = affectedInstances.map(({ service }) => service);
   const relatedServices = (name: string): readonly string[] =>
     [...dependenciesOf(topology, name), ...dependentsOf(topology, name)].map(({ service }) => service);

@@ -3,7 +3,7 @@
 import { isStuckStopping } from '../../diagnose/steps/stuck-stop.ts';
 import type { Action } from '../../model/action.ts';
 import { interruptedUnits } from '../../model/planned-change.ts';
-import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
+import { changedInstances } from '../plan/changed-instances.ts';
 import { offersKill, STUCK_STOP } from '../plan/stuck-stops.ts';
 import type { RunnerOptions } from './runner-options.ts';
 
@@ -17,9 +17,8 @@ export const watchForStuckStop = (
   return options.subscribe(() => {
     const action = current();
     if (action.phase !== 'running') return;
-    const { target, changes } = action.plan;
     const cluster = options.cluster();
-    const stuck = instancesWithUnits(cluster, target.node, interruptedUnits(changes)).find((instance) =>
+    const stuck = changedInstances(cluster, action.plan.changes, interruptedUnits).find((instance) =>
       isStuckStopping(cluster, instance),
     );
     if (stuck === undefined) {

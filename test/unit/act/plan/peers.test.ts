@@ -1,7 +1,7 @@
 /** Tests whether the instance on node02 counts as a substitute for the one on node01. HAProxy runs on node01. */
 
 import { describe, expect, it } from 'vitest';
-import { unrepairedObjection, unusedServerObjection } from '../../../../src/act/rollout/health-gate.ts';
+import { handoverObjection } from '../../../../src/act/rollout/health-gate.ts';
 import { doesNoWork } from '../../../../src/diagnose/health/serving.ts';
 import type { PoolServer } from '../../../../src/model/backends.ts';
 import type { Observation } from '../../../../src/model/observation.ts';
@@ -93,7 +93,7 @@ describe('behind a load balancer', () => {
   it('a rollout waits until the access log shows that its last target gets requests again', () => {
     const next = planOn(smallCluster(balanced([BOTH, ALL_UP])), 'restart');
     const objectionAt = (quietMs: number, step = next) =>
-      unusedServerObjection(
+      handoverObjection(
         smallCluster(balanced([BOTH, ALL_UP, rate('node01', 4), rate('node02', 2, quietMs)])),
         [{ kind: 'instance', service: 'app', node: 'node02' }],
         [step],
@@ -172,7 +172,7 @@ describe('behind a load balancer', () => {
   it('a rollout waits for the balancer to use a repaired instance before it restarts the last other one', () => {
     const next = planOn(smallCluster(balanced([BOTH, ALL_UP])), 'restart');
     const cluster = smallCluster(balanced([BOTH, loggedServers('node01', { node02: 'down' })]));
-    expect(unrepairedObjection(cluster, [{ ...next.target, node: 'node02' }], [next])).toContain(
+    expect(handoverObjection(cluster, [{ ...next.target, node: 'node02' }], [next])).toContain(
       'does not use it yet',
     );
   });

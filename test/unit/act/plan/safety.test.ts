@@ -7,7 +7,7 @@ import { describe, expect, it } from 'vitest';
 import { safeTexts, unprovedTexts } from '../../../../src/act/plan/change-text.ts';
 import { objectionsSinceConfirmation } from '../../../../src/act/plan/compare-plans.ts';
 import { planRequest } from '../../../../src/act/rollout/fix.ts';
-import { unrepairedObjection } from '../../../../src/act/rollout/health-gate.ts';
+import { handoverObjection } from '../../../../src/act/rollout/health-gate.ts';
 import { planRollout } from '../../../../src/act/rollout/plan.ts';
 import type { Plan, Verb } from '../../../../src/model/action.ts';
 import { REBOOT } from '../../../../src/model/actions/custom-command.ts';
@@ -253,16 +253,16 @@ describe('a rolling restart of a group with a faulty member', () => {
       ['safe: the instance on node02 is repaired first, and its description has "interchangeable: true"'],
     ]);
     expect(objectionsSinceConfirmation(second, planOn(cluster, 'restart'), 0)).toHaveLength(1);
-    expect(unrepairedObjection(cluster, [first.target], [second])).toContain('waiting for app on node02');
+    expect(handoverObjection(cluster, [first.target], [second])).toContain('waiting for app on node02');
     expect(
-      unrepairedObjection(cluster, [first.target], [{ ...second, confirmationText: 'app' }]),
+      handoverObjection(cluster, [first.target], [{ ...second, confirmationText: 'app' }]),
     ).toBeUndefined();
-    expect(unrepairedObjection(cluster, [second.target], [first])).toBeUndefined();
+    expect(handoverObjection(cluster, [second.target], [first])).toBeUndefined();
   });
 
   it('a rolling restart of a stateless service continues past an instance that keeps failing if two other instances are healthy', () => {
     const cluster = clusterWithMembers('stateless', 'healthy, failing, healthy');
-    expect(unrepairedObjection(cluster, targets.slice(1, 2), [planOn(cluster, 'restart')])).toBeUndefined();
+    expect(handoverObjection(cluster, targets.slice(1, 2), [planOn(cluster, 'restart')])).toBeUndefined();
   });
 
   it('a rolling reboot takes the node of a failing replica first, and the node of the primary last', () => {

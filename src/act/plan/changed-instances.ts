@@ -1,0 +1,15 @@
+/** Finds the instances that planned changes concern. Pure. */
+
+import type { Cluster, InstanceState } from '../../model/cluster.ts';
+import { changedUnits, type PlannedChange } from '../../model/planned-change.ts';
+import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
+
+/** Returns each instance once whose unit is among those that `unitsOf` selects from the changes on its node. */
+export const changedInstances = (
+  cluster: Cluster,
+  changes: readonly PlannedChange[],
+  unitsOf = changedUnits,
+): readonly InstanceState[] =>
+  [...Map.groupBy(changes, ({ node }) => node)].flatMap(([node, nodeChanges]) =>
+    instancesWithUnits(cluster, node, unitsOf(nodeChanges)),
+  );
