@@ -2,7 +2,7 @@
 import type { Socket } from 'node:net';
 import type { AuthContext, Connection, ParsedKey, ServerChannel, Session, Server as SshServer } from 'ssh2';
 import type { NodeName } from '../../model/inventory.ts';
-import { COMMAND_END_MARKER, SHARED_SHELL } from '../../observe/ssh/shared-shell.ts';
+import { SHARED_SHELL } from '../../observe/ssh/shared-shell.ts';
 import { Bridge, isBridge } from '../bus/bridge.ts';
 import type { Shell } from '../shell/reply.ts';
 import { ScriptRun } from '../shell/session.ts';
@@ -137,14 +137,20 @@ export class SshNode {
     });
   }
 
-  /** Simulates the console's shared shell: runs each line, and prints the end marker with the exit code. */
+  /** Simulates the console's shared shell: takes the separator from the first line, and runs each further one. */
   #runSharedShell(channel: ServerChannel, user: string): void {
-    runLines(channel, (line, onEnd) =>
-      this.#runScript(channel, line, false, user, (code) => {
-        channel.write(`\n${COMMAND_END_MARKER} ${code}\n`);
+    let separator: string | undefined;
+    runLines(channel, (line, onEnd) => {
+      const isCommand = separator !== undefined;
+      separator ??= line;
+      return this.#runScript(channel, isCommand ? line : 'true', false, user, (code) => {
+        if (isCommand) {
+          channel.stderr.write(separator);
+          channel.write(`${separator}${code}${separator}`);
+        }
         onEnd(code, false);
-      }),
-    );
+      });
+    });
   }
 
   /** Simulates `systemd-stdio-bridge` until one side ends the connection. */

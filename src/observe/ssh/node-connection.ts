@@ -112,6 +112,7 @@ export const createSshConnection = (deps: SshConnectionDeps): ManagedSshConnecti
   let lastResponseMs = 0;
   let silentTimeouts = 0;
   let openActions = 0;
+  let sharedCommands = 0;
   let cachedIsIndirect: Promise<boolean> | undefined;
   const login = createLogin({
     ...deps,
@@ -128,7 +129,7 @@ export const createSshConnection = (deps: SshConnectionDeps): ManagedSshConnecti
   });
 
   /** True when no other command is running; called by a command as it ends. */
-  const isOnlyCommand = (): boolean => commandQueue.pending <= 1 && openActions === 0;
+  const isOnlyCommand = (): boolean => commandQueue.pending + sharedCommands <= 1 && openActions === 0;
 
   /**
    * Confirms an expired password with a trivial command, because the first message may have come from another sshd that
@@ -188,21 +189,15 @@ export const createSshConnection = (deps: SshConnectionDeps): ManagedSshConnecti
     return { ok: true, exitCode, stdout: withoutNoise(line, stdout), stderr, truncated, durationMs };
   };
 
-  const runOnce = async (line: string, timeoutMs: number, options: RunOptions): Promise<RunResult> => {
-    const startedAt = clock.monotonic();
-    const connection = login.connection();
-    if (connection === undefined) return failedResult(NO_MASTER, startedAt, { sent: false });
-    const attempt = { connection, line, options, startedAt };
-    const limits = {
-      timeoutMs,
-      maxBytes: options.maxBytes ?? DEFAULT_MAX_BYTES,
-      clock,
-      signal: options.signal ? AbortSignal.any([options.signal, closing.signal]) : closing.signal,
-    };
-    const canShare =
-      options.isShared && deps.maxChannels > 1 && !connection.sessionLimit.isDisabledFor('shared');
-    const sharedResult = canShare ? await connection.runShared(line, limits) : undefined;
-    const result = sharedResult ?? (await runInNewSession(attempt, limits));
+  const limitsOf = ({ maxBytes = DEFAULT_MAX_BYTES, signal }: RunOptions, timeoutMs: number) => ({
+    timeoutMs,
+    maxBytes,
+    clock,
+    signal: signal ? AbortSignal.any([signal, closing.signal]) : closing.signal,
+  });
+
+  const classify = async (attempt: Attempt, result: ProcessResult): Promise<RunResult> => {
+    const { startedAt } = attempt;
     if (isOnlyCommand()) void login.closeReplaced();
     if (login.connection()?.needsReplacement()) login.renew();
     switch (result.end) {
@@ -219,6 +214,39 @@ export const createSshConnection = (deps: SshConnectionDeps): ManagedSshConnecti
     }
   };
 
+  const logged = (line: string, result: RunResult): RunResult => {
+    debugNote(() => ({
+      what: 'command',
+      node,
+      line: line.slice(0, DEBUG_LINE_CHARS),
+      ...debugFields(result),
+    }));
+    return result;
+  };
+
+  /** Resolves with undefined if the line needs a session of its own. It does not count towards `maxChannels`. */
+  const runInSharedShell = async (line: string, timeoutMs: number, options: RunOptions) => {
+    const connection = login.connection();
+    if (!connection || deps.maxChannels === 1 || connection.sessionLimit.isDisabledFor('shared'))
+      return undefined;
+    const attempt = { connection, line, options, startedAt: clock.monotonic() };
+    sharedCommands += 1;
+    try {
+      const result = await connection.runShared(line, limitsOf(options, timeoutMs));
+      return result && logged(line, await classify(attempt, result));
+    } finally {
+      sharedCommands -= 1;
+    }
+  };
+
+  const runOnce = async (line: string, timeoutMs: number, options: RunOptions): Promise<RunResult> => {
+    const startedAt = clock.monotonic();
+    const connection = login.connection();
+    if (connection === undefined) return failedResult(NO_MASTER, startedAt, { sent: false });
+    const attempt = { connection, line, options, startedAt };
+    return classify(attempt, await runInNewSession(attempt, limitsOf(options, timeoutMs)));
+  };
+
   /** Retries the command until sshd grants a session. This is safe, because a refused command never ran. */
   const runWhenSessionIsFree = async (
     line: string,
@@ -227,13 +255,7 @@ export const createSshConnection = (deps: SshConnectionDeps): ManagedSshConnecti
   ): Promise<RunResult> => {
     for (;;) {
       const sessionLimit = login.connection()?.sessionLimit;
-      const result = await runOnce(line, remainingMs(), options);
-      debugNote(() => ({
-        what: 'command',
-        node,
-        line: line.slice(0, DEBUG_LINE_CHARS),
-        ...debugFields(result),
-      }));
+      const result = logged(line, await runOnce(line, remainingMs(), options));
       const isRefused = !result.ok && result.failure.kind === 'busy';
       const isCancelled = closing.signal.aborted || options.signal?.aborted === true;
       if (!isRefused || isCancelled) return result;
@@ -258,6 +280,10 @@ export const createSshConnection = (deps: SshConnectionDeps): ManagedSshConnecti
     if (loginWait.kind === 'aborted') return unsent(CANCELLED);
     if (loginWait.kind === 'late') return unsent(lateLoginFailure(login.state(), timeoutMs));
     if (loginWait.value !== undefined) return unsent(loginWait.value);
+    const sharedResult = options.isShared && (await runInSharedShell(line, remainingMs(), options));
+    if (sharedResult) return sharedResult;
+    const lateCancellation = cancellation(signal);
+    if (lateCancellation !== undefined) return unsent(lateCancellation);
 
     const queueWait = new AbortController();
     const leaveQueue = (): void => queueWait.abort();

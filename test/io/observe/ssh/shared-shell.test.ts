@@ -98,6 +98,48 @@ it('different commands share one session, and each gets its own exit code', asyn
   expect(await Promise.all([run(line(1)), run(line(2))])).toMatchObject([{ exitCode: 1 }, { exitCode: 2 }]);
 });
 
+it('sends commands without waiting for earlier answers, and gives each its own output and errors', async () => {
+  const { server, run } = await connect((command, channel) => {
+    // The shell starts only when the separator and all five lines have arrived.
+    realShell(`head -n 6 | tac | tac | ${command}`, channel);
+  });
+  const numbers = [1, 2, 3, 4, 5];
+  const results = await Promise.all(
+    numbers.map((n) => run(`echo out ${n}; echo error ${n} >&2; (exit ${n})`)),
+  );
+  expect(results).toMatchObject(
+    numbers.map((n) => ({ stdout: `out ${n}\n`, stderr: `error ${n}\n`, exitCode: n })),
+  );
+  expect(server.commands()).toHaveLength(1);
+});
+
+it('the late answer to a cancelled command is not taken for that of the next one', async () => {
+  const { connection, directory, run } = await connect();
+  const cancellation = new AbortController();
+  const line = `touch ${directory}/began; until [ -e ${directory}/go ]; do sleep 0.01; done; echo late`;
+  const cancelled = connection.runLine(line, {
+    timeoutMs: 20_000,
+    isShared: true,
+    signal: cancellation.signal,
+  });
+  await expect.poll(() => existsSync(join(directory, 'began'))).toBe(true);
+  cancellation.abort();
+  expect(await cancelled).toMatchObject({ failure: { kind: 'cancelled' } });
+  const next = run('echo next');
+  writeFileSync(join(directory, 'go'), '');
+  expect(await next).toMatchObject({ stdout: 'next\n' });
+});
+
+it('keeps output that looks like the beginning of the separator', async () => {
+  const { run } = await connect();
+  expect(await run("printf 'a~'; sleep 0.05; printf '~b~'")).toMatchObject({ stdout: 'a~~b~' });
+});
+
+it('answers every command if a login script discards stderr', async () => {
+  const { run } = await connect((command, channel) => realShell(`exec 2>/dev/null; ${command}`, channel));
+  for (const text of ['one', 'two']) expect(await run(`echo ${text}`)).toMatchObject({ stdout: `${text}\n` });
+});
+
 it('a hanging command does not block other commands', async () => {
   const { directory, run } = await connect();
   const waiting = run(`until [ -e ${directory}/go ]; do sleep 0.05; done; echo first`);
