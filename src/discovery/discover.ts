@@ -9,6 +9,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { pause } from '../lib/pause.ts';
 import type { UnitName } from '../model/topology.ts';
 import { isLoaded } from '../model/unit-state.ts';
+import { waitAtMost, waitWhileAnswersCome } from '../observe/ssh/wait.ts';
 import type { DiscoveryResult } from './discovery-result.ts';
 import type { DiscoverOptions, DiscoveryState } from './discovery-state.ts';
 import {
@@ -28,8 +29,8 @@ import { isBooting, isSettled } from './settling.ts';
 import { pollNodeForChanges, restartDiscovery, waitForNodeChanges } from './watch-changes.ts';
 
 const BETWEEN_ROUNDS_MS = 500;
-/** How long to wait for the other nodes once the first has answered. */
-const WAIT_FOR_OTHER_NODES_MS = 2000;
+/** How long the first result waits for the next node once one has answered, and for all of them. */
+const OTHER_NODES_MS = { next: 2000, all: 8000 };
 
 /** Selects the parts of a result that change the topology. The number of connections does not. */
 const topologyParts = ({
@@ -76,14 +77,20 @@ const firstFindings = (
  */
 export async function* discover(options: DiscoverOptions): AsyncGenerator<DiscoveryResult> {
   const state = createDiscoveryState(options);
-  if ((await firstFindings(readMissingNodes(state))) === undefined) return;
+  const reads = readMissingNodes(state);
+  if ((await firstFindings(reads)) === undefined) return;
   const nodes = currentFindings(state);
   // The draft is built from no nodes, so this result has only the raw findings.
   yield { ...discoveryResultFrom(state, []), nodes, silent: nodesMissingFrom(state, nodes) };
   // The operator may have typed a password meanwhile.
   retryMissingNodes(state);
   // A dead node must not hold up the others.
-  await Promise.race([state.pendingReads, pause(WAIT_FOR_OTHER_NODES_MS, options.signal)]);
+  const answers = waitWhileAnswersCome(
+    [...reads, Promise.resolve(state.pendingReads)],
+    OTHER_NODES_MS.next,
+    options.signal,
+  );
+  await waitAtMost(answers, OTHER_NODES_MS.all, options.signal);
   const firstResult = currentDiscoveryResult(state);
   // The units give most of the topology; probing the ports takes a few seconds more.
   yield firstResult;

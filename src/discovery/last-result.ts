@@ -22,7 +22,7 @@ import { isJsonObject, parseJson } from '../model/json.ts';
 import { type NodeShell, shellOn } from '../observe/collect/shell.ts';
 import { parseSocketTable } from '../observe/sockets/sockets.ts';
 import type { SshPool } from '../observe/ssh/pool.ts';
-import { waitAtMost } from '../observe/ssh/wait.ts';
+import { waitWhileAnswersCome } from '../observe/ssh/wait.ts';
 import { blocksIn } from '../observe/systemd/properties.ts';
 import { withContainers } from './containers.ts';
 import type { DiscoveryResult } from './discovery-result.ts';
@@ -39,7 +39,7 @@ declare const PLASMATOP_VERSION: string | undefined;
  * group. These do not matter for the verdict "healthy", but the explanation of a fault and the guard rely on them.
  */
 const MAX_AGE_MS = { 'health-only': 24 * 3_600_000, any: 300_000 };
-/** A node that answers this much later than another may be lost, and must not delay discovery, ms. */
+/** A node that answers this much later than the one before it may be lost, and must not delay discovery, ms. */
 const OTHER_NODES_MS = 1500;
 /** Raise this if `Saved` changes, because all builds between two releases have the same version. */
 const FORMAT = 2;
@@ -127,10 +127,12 @@ const shellOf = ({ connections, signal }: Nodes, node: NodeName): NodeShell | un
 const readState = async (nodes: Nodes, node: NodeName): Promise<string | undefined> => {
   const shell = shellOf(nodes, node);
   if (shell === undefined) return undefined;
-  const { status, parts } = await shell.parts(FINGERPRINT_PARTS);
+  const [{ status, parts }, userUnits] = await Promise.all([
+    shell.parts(FINGERPRINT_PARTS),
+    shell.run(userUnitsLine),
+  ]);
   if (status !== 'complete' || !parts.reload.join().includes('=') || parts.units.length === 0)
     return undefined;
-  const userUnits = await shell.run(userUnitsLine);
   if (!userUnits.ok || userUnits.truncated) return undefined;
   const parsed = tryRead(() => parseUserUnits(userUnits.stdout), userUnits.stdout.length > SHORT_BYTES);
   if (!parsed.ok || parsed.value.length > 0) return undefined;
@@ -148,12 +150,16 @@ const contentsOf = (servers: readonly FoundUnit[]): string =>
 
 const isNodeUnchanged = async (nodes: Nodes, saved: SavedNode): Promise<boolean> => {
   const shell = shellOf(nodes, saved.name);
-  if (shell === undefined || (await readState(nodes, saved.name)) !== saved.state) return false;
+  if (shell === undefined) return false;
   const servers = saved.servers.flatMap((server) => {
     const placeholder = placeholderUnit(server.unit, '');
     return placeholder ? { ...placeholder, ...server } : [];
   });
-  return contentsOf(await withConfigurations(shell, await withContainers(shell, servers))) === saved.contents;
+  const [state, currentServers] = await Promise.all([
+    readState(nodes, saved.name),
+    withContainers(shell, servers).then((units) => withConfigurations(shell, units)),
+  ]);
+  return state === saved.state && contentsOf(currentServers) === saved.contents;
 };
 
 const areNodesUnchanged = async (
@@ -163,8 +169,8 @@ const areNodesUnchanged = async (
 ): Promise<boolean> => {
   const results = saved.map((node) => isNodeUnchanged(nodes, node).catch(() => false));
   if (!(await Promise.race(results))) return false;
-  const all = await waitAtMost(Promise.all(results), OTHER_NODES_MS, nodes.signal, clock);
-  return all.kind === 'value' && !all.value.includes(false);
+  const haveAllAnswered = await waitWhileAnswersCome(results, OTHER_NODES_MS, nodes.signal, clock);
+  return haveAllAnswered && !(await Promise.all(results)).includes(false);
 };
 
 /** `isRecent`: the result is recent enough to explain a fault. */

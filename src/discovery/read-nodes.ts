@@ -63,7 +63,7 @@ const readNodeUnits = async (
   node: NodeName,
 ): Promise<readonly FoundUnit[] | undefined> => {
   const { connection, signal } = options;
-  // The slow command comes last. Short commands queued behind it would stop waiting and open their own sessions.
+  // The slow command comes last. Short commands behind it would stop waiting and open their own sessions.
   const [userUnits = [], systemUnits] = await Promise.all([
     runAndParse(options, node, userUnitsLine, parseUserUnits),
     runAndParse(options, node, unitsLine, parseUnits),

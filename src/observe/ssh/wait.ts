@@ -30,3 +30,27 @@ export const waitAtMost = async <T>(
 /** Like `waitAtMost`, but all time counts, as it does for a person who waits. */
 export const waitByWallClock = <T>(promise: Promise<T>, ms: number, clock: Clock): Promise<WaitResult<T>> =>
   waitAtMost(promise, ms, undefined, { ...clock, afterActiveMs: clock.after });
+
+/**
+ * Waits for all `answers`, but only as long as the next one comes within `gapMs`. Many nodes on a busy host answer one
+ * after another, whereas a lost node must not delay the others. Resolves with whether all have come.
+ */
+export const waitWhileAnswersCome = async (
+  answers: readonly Promise<unknown>[],
+  gapMs: number,
+  signal?: AbortSignal,
+  clock: Clock = systemClock,
+): Promise<boolean> => {
+  let nextAnswer = Promise.withResolvers<void>();
+  let missingCount = answers.length;
+  const onAnswer = (): void => {
+    missingCount -= 1;
+    nextAnswer.resolve();
+  };
+  for (const answer of answers) void answer.then(onAnswer, onAnswer);
+  while (missingCount > 0) {
+    if ((await waitAtMost(nextAnswer.promise, gapMs, signal, clock)).kind !== 'value') return false;
+    nextAnswer = Promise.withResolvers();
+  }
+  return true;
+};
