@@ -222,13 +222,15 @@ const pollNode = async (
     return kind === 'units';
   };
   if (!(await takeSnapshot())) return;
+  // Where sshd allows few sessions, the slower collectors must wait for the others.
+  const runsAllAtOnce = host.connection.spareChannels() > 1;
+  const isSlow = (collector: ScheduledCollector) => runsOnChange(collector) || reportsLogs(collector);
+  await runCollectors(poller, host, (one) => (isSlow(one) ? runsAllAtOnce : isPeriodic(one)));
+  await runCollectors(poller, host, runsAllAtOnce ? reportsLogs : isSlow);
   // Only an ssh response that comes after the checks have failed proves that the node is still there.
   const failsAllChecks =
     !(await passedCheckByNode).has(node) && targets.some((target) => target.node === node);
-  if (failsAllChecks && !(await takeSnapshot())) return;
-  await runCollectors(poller, host, (collector) => isPeriodic(collector) && !reportsLogs(collector));
-  // These run afterwards, because sshd may allow only one session.
-  await runCollectors(poller, host, (collector) => runsOnChange(collector) || reportsLogs(collector));
+  if (failsAllChecks) await takeSnapshot();
 };
 
 /**

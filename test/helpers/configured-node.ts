@@ -61,8 +61,10 @@ export const configuredNode = (showOutput: string, files: Readonly<Record<string
       if (filter === undefined) expect(stderr).toBe('');
       return { ok: true, exitCode: status, stdout, stderr, truncated: false, durationMs: 0 };
     };
+    const state = { state: 'up', sinceMs: 0 };
     return shellOn({
       runLine,
+      state: () => state,
       run: (argv: string[]) => runLine(remoteCommand(argv)),
     } as unknown as SshConnection);
   };

@@ -120,7 +120,12 @@ export const loggingNode = ({ command, files = {}, service = '' }: Setup) => {
     return { ok: true, exitCode: result.status, stdout, stderr, truncated: false };
   };
   let blindSpots: BlindSpotReason[] = [];
-  const connection = { runLine, run: (argv: string[]) => runLine(remoteCommand(argv)) };
+  const sshState = { state: 'up', sinceMs: START_MS };
+  const connection = {
+    runLine,
+    run: (argv: string[]) => runLine(remoteCommand(argv)),
+    state: () => sshState,
+  };
   const shell = shellOn(connection as never, {}, (found) => blindSpots.push(...found));
   const topology = topologyFromYaml(`
 name: site

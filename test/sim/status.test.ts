@@ -34,6 +34,25 @@ it('describes a healthy cluster in JSON', async () => {
   expect(schemaErrors({ ...json, verdict: 'fine' })).not.toEqual([]);
 });
 
+it('sends a healthy node 19 different commands in six round trips', async () => {
+  const { fakeSsh, clock, run } = simulate();
+  const roundTripMs = 400;
+  const commands: { readonly line: string; readonly atMs: number }[] = [];
+  fakeSsh.roundTripMs = roundTripMs;
+  fakeSsh.intercept = ({ node, line }) => {
+    if (node === 'node02') commands.push({ line, atMs: clock.monotonic() });
+    return undefined;
+  };
+  expect(await run('status')).toMatchObject({ exitCode: 0 });
+  // Commands that are sent together arrive within a fraction of a round trip.
+  const firstOfEachRound = commands.filter(
+    ({ atMs }, index) => atMs - (commands[index - 1]?.atMs ?? -Infinity) > roundTripMs / 2,
+  );
+  expect([commands.length, new Set(commands.map(({ line }) => line)).size, firstOfEachRound.length]).toEqual([
+    19, 19, 6,
+  ]);
+});
+
 it.each<[ScenarioName, number, number, RegExp]>([
   [
     'quorum-loss',

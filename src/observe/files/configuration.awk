@@ -75,9 +75,9 @@ function splitWords(text,   quote) {
 
 # Returns one line "KIND PATH" for each file that matches the pattern. The shell classifies the files first, because awk
 # would hang on a named pipe, and some versions exit when they read a folder.
-function list(pattern,   command, entry, isLarge, hasSizes, text) {
+function list(pattern,   command, entry, isLarge, hasKinds, file, files, at, text) {
   if (pattern in listed) return listed[pattern];
-  command = "exec 2>/dev/null; IFS=; p=" shellQuote(pattern) "; find -L $p -prune -type f -size +16384; echo /;"
+  command = "exec 2>/dev/null; IFS=; p=" shellQuote(pattern) ";"
     " for f in $p; do"
     "   if [ -d \"$f\" ] && [ -r \"$f\" ] && [ -x \"$f\" ]; then k=folder; f=$(cd -P \"$f\" && pwd);"
     "   elif [ -f \"$f\" ] && [ -r \"$f\" ]; then k=file;"
@@ -91,13 +91,14 @@ function list(pattern,   command, entry, isLarge, hasSizes, text) {
     "   fi;"
     "   case $f in *[[:cntrl:]]*) k=name; f=$(printf %s \"$f\" | tr '\\001-\\037' '?');; esac;"
     "   printf '%s %s\\n' $k \"$f\";"
-    " done";
+    " done; echo /; exec find -L $p -prune -type f -size +16384";
   while ((command | getline entry) > 0) {
-    if (hasSizes) text = text (substr(entry, 6) in isLarge ? "large " substr(entry, 6) : entry) "\n";
-    else if (entry == "/") hasSizes = 1;
-    else isLarge[entry] = 1;
+    if (hasKinds) isLarge[entry] = 1;
+    else if (entry == "/") hasKinds = 1;
+    else file[++files] = entry;
   }
   close(command);
+  for (at = 1; at <= files; at++) text = text (substr(file[at], 6) in isLarge ? "large " substr(file[at], 6) : file[at]) "\n";
   listed[pattern] = text;
   return text;
 }
@@ -144,7 +145,7 @@ function nextLine(path) {
 # Reads the unit's variables into "variable". The words after the server's program become "argument" and "arguments".
 function readUnit(programs,   unit, command, entry, pid, started, running, at, equals) {
   unit = ARGV[1];
-  command = "systemctl" (sub(/^user\//, "", unit) ? " --user" : "");
+  command = "exec systemctl" (sub(/^user\//, "", unit) ? " --user" : "");
   command = command " show -p MainPID,ExecStart,Environment -- " shellQuote(unit);
   while ((command | getline entry) > 0) {
     if (entry ~ /^MainPID=[1-9][0-9]*$/) pid = substr(entry, 9);
@@ -158,7 +159,7 @@ function readUnit(programs,   unit, command, entry, pid, started, running, at, e
   }
   close(command);
   if (pid != "") {
-    command = "tr '\\000\\n' '  ' 2>/dev/null </proc/" pid "/cmdline";
+    command = "exec tr '\\000\\n' '  ' 2>/dev/null </proc/" pid "/cmdline";
     command | getline running;
     close(command);
   }
@@ -200,7 +201,7 @@ function option(name, otherwise,   at) {
 # Returns the texts in the server's executable that match the pattern. They give the paths that it was compiled with.
 function compiled(pattern,   command, entry, text) {
   if (executable !~ /^\// || list(executable) !~ /^(file|large) /) return "";
-  command = "grep -a -o -E -e " shellQuote(pattern) " " shellQuote(executable) " 2>/dev/null";
+  command = "exec grep -a -o -E -e " shellQuote(pattern) " " shellQuote(executable) " 2>/dev/null";
   while ((command | getline entry) > 0) text = text " " entry;
   close(command);
   return text;

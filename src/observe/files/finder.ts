@@ -355,10 +355,12 @@ export const listLogFiles = async (
   cache: LogFinderCache = {},
 ): Promise<FoundLogs | undefined> => {
   const { units } = owners;
-  if (cache.units !== units.join())
-    Object.assign(cache, { units: units.join(), hints: undefined, servers: undefined });
-  cache.hints ??= await readHints(shell, owners);
-  cache.servers ??= await readServers(shell, units);
+  const hasNewUnits = cache.units !== units.join();
+  if (hasNewUnits) Object.assign(cache, { units: units.join(), hints: undefined, servers: undefined });
+  [cache.hints, cache.servers] = await Promise.all([
+    cache.hints ?? readHints(shell, owners),
+    cache.servers ?? readServers(shell, units, { mayReuse: hasNewUnits }),
+  ]);
   const { hints = [], servers = new Map() } = cache;
   const expectedLogs = namedLogs(owners, servers);
   const paths = expectedLogs.map(({ path }) => path);

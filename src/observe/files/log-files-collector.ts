@@ -408,6 +408,7 @@ export const logFilesCollector = defineCollector({
   dueAt: ['outcome'],
   isRoutine: () => true,
   suppliesCollector: 'logErrors',
+  limits: { isShared: true },
   keepsState: true,
   newState: (): State => ({ journalTimes: new Map(), lastVisits: new Map(), qualities: new Map() }),
   read: async (run, state) => {

@@ -22,7 +22,7 @@ import {
   refusalAtEnd,
 } from './journalctl.ts';
 
-const QUERY_LIMITS = { timeoutMs: 8000, maxBytes: 2 * 1024 ** 2, isShared: false };
+const QUERY_LIMITS = { timeoutMs: 8000, maxBytes: 2 * 1024 ** 2 };
 /** The limits for the log view and `plasmatop logs`, where the operator may ask for any number of lines. */
 const VIEW_LIMITS = { timeoutMs: 120_000, maxBytes: 64 * 1024 ** 2 };
 const TOO_LONG = { detail: 'only the newest 64 MiB of its journal were read', remedy: 'ask for fewer lines' };
@@ -75,6 +75,8 @@ export const runJournalctl = async (
 export type JournalQuery = Omit<JournalSelection, 'follow' | 'since' | 'isNewestFirst'> & {
   /** How far back the query goes, ms; without it, to the beginning of the journal. */
   readonly withinMs?: number;
+  /** The query is short enough for the shared shell. */
+  readonly isShared?: boolean;
   /** `sudo -n` may be tried where the account may not read the journal. */
   readonly sudo?: boolean;
   /** Called if the journal could not be read. `hasResponded` is false if ssh has failed. */
@@ -90,7 +92,7 @@ export const queryCommand = ({ withinMs, ...selection }: JournalQuery): Command 
   });
 
 const queryJournalctl = async (shell: NodeShell, query: JournalQuery) => {
-  const options = { ...QUERY_LIMITS, sudo: query.sudo === true };
+  const options = { ...QUERY_LIMITS, sudo: query.sudo === true, isShared: query.isShared === true };
   const { records, problem, result } = await runJournalctl(shell, queryCommand(query), options);
   if (problem === undefined) return records.slice(0, query.lines);
   // The shell itself reports a timeout, and a journalctl that is missing or filtered.

@@ -25,7 +25,7 @@ const TALKATIVE_SHARE = 0.1;
 const MAX_UNITS = 100;
 /** The longest name that systemd accepts. Any account may choose the name under which its lines are logged. */
 const UNIT_CHARS = 255;
-const LIMITS = { timeoutMs: SCRIPT_TIMEOUT_MS, maxBytes: 2 * 1024 ** 2, isShared: false };
+const LIMITS = { timeoutMs: SCRIPT_TIMEOUT_MS, maxBytes: 2 * 1024 ** 2 };
 
 const FIELDS = [
   ...['MESSAGE', 'PRIORITY', 'SYSLOG_IDENTIFIER', '_PID', '_UID', '_TRANSPORT'],
@@ -71,10 +71,15 @@ export const parseSummary = (lines: Lines) => {
   };
 };
 
-const summarise = async ({ shell }: CollectorRun, sinceMs: number, units: readonly UnitName[] = []) => {
+const summarise = async (
+  { shell, isOnce }: CollectorRun,
+  sinceMs: number,
+  units: readonly UnitName[] = [],
+) => {
   const lines = await shell.lines(
     scriptCommand(SUMMARY_SCRIPT, [(sinceMs / 1000).toFixed(3), ...units]),
-    LIMITS,
+    // In a console, this could hold up a snapshot.
+    { ...LIMITS, isShared: isOnce },
   );
   return lines && parseSummary(lines);
 };

@@ -194,7 +194,7 @@ export const detectSilentRefusal = async (
   // Several queries end at the same time after a login. One test that succeeds serves them all.
   const earlierTest = mayReadAll.get(state);
   if (earlierTest !== undefined && (await earlierTest)) return undefined;
-  const test = shell.run(['journalctl', '--no-pager', '--lines=0']);
+  const test = shell.run(['journalctl', '--no-pager', '--lines=0'], { isShared: true });
   mayReadAll.set(
     state,
     test.then((result) => result.ok && refusalOf(result.stderr) === undefined),

@@ -20,7 +20,7 @@ import { readJournalSummary } from './journal-summary.ts';
 import { withUserManagers } from './journalctl.ts';
 
 /** The first run reads this much, because it has no lines from the feed yet. */
-const RECENT_QUERY = { withinMs: 180_000, lines: 300 };
+const RECENT_QUERY = { withinMs: 180_000, lines: 300, isShared: true };
 const SAMPLE_LINES = 1000;
 /** The past of a unit that logs much is read in samples, which end this long ago, ms. */
 const SAMPLE_AGES_MS = [0, 15_000, 120_000, 900_000, 4 * 3_600_000, NEW_NORMAL_MS.error];
@@ -161,11 +161,12 @@ const readMissingHistories = async (
   units: readonly UnitName[],
   nodeNowMs: number,
 ): Promise<void> => {
-  for (const log of journalsWithoutPast(run.analysis.logs, nodeNowMs)) {
+  const readings = journalsWithoutPast(run.analysis.logs, nodeNowMs).map(async (log) => {
     const serviceUnits = units.filter((unit) => tallyKeyOf(run, unit) === log);
     const history = serviceUnits.length > 0 && (await readHistory(query, serviceUnits, nodeNowMs));
     if (history && !run.shell.signal.aborted) run.analyse({ kind: 'journal-history', log, ...history });
-  }
+  });
+  await Promise.all(readings);
 };
 
 const isFlooded = ({ clock }: CollectorRun, { lastFloodAtMs }: State): boolean =>

@@ -5,6 +5,7 @@
  */
 
 import { SHORT_BYTES, tryRead } from '../../lib/try-read.ts';
+import type { SshState } from '../../model/observation.ts';
 import { remoteCommand, withKillTimeout } from '../../model/text/shell-quote.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { type Command, parseParts } from '../collect/parts.ts';
@@ -70,19 +71,38 @@ const parseConfiguration = (syntax: Syntax, stdout: string): Configuration | und
   };
 };
 
+type Reading = { readonly hasResponded: boolean; readonly configuration?: Configuration };
+
+/** For how long a reading may be reused, ms. */
+const REUSE_MS = 30_000;
+/** The latest readings of each connection, by syntax and unit. */
+const recentReadings = new WeakMap<SshState, Map<string, Reading>>();
+
+const remember = (connection: SshState, key: string, reading: Reading): void => {
+  const readings = recentReadings.get(connection) ?? new Map<string, Reading>();
+  recentReadings.set(connection, readings.set(key, reading));
+  setTimeout(() => readings.get(key) === reading && readings.delete(key), REUSE_MS).unref();
+};
+
 /**
  * Reads the configuration of a unit, which need not be running. `configuration` is absent if the node does not answer,
- * refuses the command or has no awk; `shell` reports the last two as blind spots. Never rejects.
+ * refuses the command or has no awk; `shell` reports the last two as blind spots. With `mayReuse`, a reading of the last
+ * 30 s serves instead, such as that of discovery. Never rejects.
  */
 export const readConfiguration = async (
   shell: NodeShell,
   syntax: Syntax,
   unit: UnitName,
-): Promise<{ readonly hasResponded: boolean; readonly configuration?: Configuration }> => {
+  { mayReuse = false } = {},
+): Promise<Reading> => {
+  const key = `${syntax} ${unit}`;
+  const recent = mayReuse ? recentReadings.get(shell.state())?.get(key) : undefined;
+  if (recent !== undefined) return recent;
   const result = await shell.run(remoteCommand(configurationCommand(syntax, unit)), {
     maxBytes: MAX_OUTPUT_BYTES,
   });
-  return result.ok
-    ? { hasResponded: true, configuration: parseConfiguration(syntax, result.stdout) }
-    : { hasResponded: false };
+  if (!result.ok) return { hasResponded: false };
+  const reading = { hasResponded: true, configuration: parseConfiguration(syntax, result.stdout) };
+  if (reading.configuration !== undefined) remember(shell.state(), key, reading);
+  return reading;
 };

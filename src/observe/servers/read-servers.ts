@@ -47,6 +47,7 @@ const programOf = (command: string): string => {
 export const readServers = async (
   shell: NodeShell,
   units: readonly UnitName[],
+  options?: Parameters<typeof readConfiguration>[3],
 ): Promise<ReadonlyMap<UnitName, Server> | undefined> => {
   const { fieldsByUnit, failure } = await showUnits(shell, PROPERTIES, units);
   if (failure !== undefined) return undefined;
@@ -57,7 +58,7 @@ export const readServers = async (
     servers.set(unit, { program });
     const [syntax] = SYNTAX_OF_PROGRAM.find(([, pattern]) => pattern.test(program)) ?? [];
     if (syntax === undefined) continue;
-    const { hasResponded, configuration } = await readConfiguration(shell, syntax, unit);
+    const { hasResponded, configuration } = await readConfiguration(shell, syntax, unit, options);
     if (!hasResponded) return undefined;
     if (configuration) servers.set(unit, { program, configuration: { ...configuration, syntax } });
   }

@@ -25,7 +25,7 @@ const START_MESSAGES = [
   'MESSAGE_ID=39f53479d3a045ac8e11786248231fbf',
   'MESSAGE_ID=5eb03494b6584870a536b337290809b3',
 ];
-const QUERY = { fields: JOURNAL_FIELDS, withinMs: 86_400_000, lines: 1000, sudo: false };
+const QUERY = { fields: JOURNAL_FIELDS, withinMs: 86_400_000, lines: 1000, sudo: false, isShared: true };
 /** The start jobs of all units. */
 const JOBS_QUERY = { fields: ['_PID', 'UNIT'], matches: ['_PID=1', 'JOB_TYPE=start'], lines: 1000 };
 /** A longer gap between two boots ends their series, ms. A server may need minutes for each boot. */

@@ -10,6 +10,7 @@ import type { NodeFindings } from '../../../src/discovery/node-findings.ts';
 import { placeholderUnit } from '../../../src/discovery/node-queries.ts';
 import { withConfigurations } from '../../../src/discovery/server-configuration.ts';
 import { toDiscoveredTopology } from '../../../src/discovery/to-topology.ts';
+import { readConfiguration } from '../../../src/observe/servers/read-configuration.ts';
 import { configuredNode, systemctlShowOutput } from '../../helpers/configured-node.ts';
 
 const runningUnit = (name: string): FoundUnit => ({
@@ -120,6 +121,18 @@ it('names a file that the account may not read', async () => {
   expect(services[0]?.blindSpots).toContain(
     'its sites may be unknown. Remedy: let this account read ROOT/a.cfg',
   );
+});
+
+it('a configuration that discovery has just read is read again only for a caller that may not reuse it', async () => {
+  const node = configuredNode(systemctlShowOutput('nginx -c ROOT/main'), { main: 'http { }' });
+  const shell = node.shellWith();
+  await withConfigurations(shell, [runningUnit('nginx')]);
+  node.write('main', 'http { server { listen 81; } }');
+  const sitesWith = async (mayReuse: boolean) =>
+    (await readConfiguration(shell, 'nginx', 'nginx.service', { mayReuse })).configuration?.sites;
+  expect(await sitesWith(true)).toEqual([]);
+  expect(node.traffic.lines).toHaveLength(1);
+  expect(await sitesWith(false)).toMatchObject([{ port: 81 }]);
 });
 
 it('runs no command on a node without a web server', async () => {
