@@ -7,6 +7,7 @@ import { execa } from 'execa';
 import { startDemoCluster } from '../test/e2e/demo-cluster.ts';
 import { type LaunchOptions, launch, type ProcessSession, repository } from '../test/e2e/driver.ts';
 import { healthyPattern } from '../test/helpers/screen-text.ts';
+import { median } from './statistics.ts';
 
 export type Command = readonly [string, ...string[]];
 
@@ -148,4 +149,18 @@ export const withDemo = async <T>(
     if (scenario === 'node-loss') await sleep(5000);
     return use(configFile);
   });
+};
+
+/** The medians of each build's figures. The builds take turns, because the speed of a shared machine drifts. */
+export const mediansInTurns = async (
+  { builds, rounds }: Setting,
+  measure: (build: Command) => Promise<readonly number[]>,
+): Promise<readonly (readonly number[])[]> => {
+  const results = await inTurn(Array.from({ length: rounds(3) }), () => measureBuilds(builds, measure));
+  const figureCount = results[0]?.[0]?.length ?? 0;
+  return builds.map((_, build) =>
+    Array.from({ length: figureCount }, (__, at) =>
+      median(results.map((round) => round[build]?.[at] ?? Number.NaN)),
+    ),
+  );
 };

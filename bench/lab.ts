@@ -17,6 +17,8 @@ export type Lab = {
   readonly root: (node: string, ...args: readonly string[]) => Promise<{ readonly stdout: string }>;
   /** Wraps a command so that it runs in the namespaces of the lab's jump host. */
   readonly onJumpHost: (...args: readonly string[]) => Command;
+  /** Delays each packet from or to the jump host, but none between the nodes. */
+  readonly delayJumpHost: (eachWayMs: number) => Promise<unknown>;
   /** Creates an empty folder for configuration and state. */
   readonly newHome: () => string;
 };
@@ -62,6 +64,7 @@ export const withLab = async <T>(
         `--wd=${homes}`,
         ...args,
       ],
+      delayJumpHost: (eachWayMs) => lab(labScript, ['slow', 'jump', String(eachWayMs)]),
       newHome: () => mkdtempSync(join(homes, 'home-')),
     }).finally(() => jumpProcess.stdin.end());
   });

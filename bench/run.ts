@@ -18,6 +18,7 @@ import {
 import { measureChange } from './change.ts';
 import { measureKeys } from './keys.ts';
 import { measureLarge } from './large.ts';
+import { measureDistantHosts, measureManyHosts } from './many-hosts.ts';
 import { measureIdle, measureIncident } from './open-console.ts';
 import { measureNode, measureStatus } from './shop.ts';
 import { measureSite } from './site.ts';
@@ -39,6 +40,14 @@ const PARTS: Record<string, readonly [(setting: Setting) => Promise<readonly Fig
     ['real hosts: memory', ' MB'],
     ['real hosts: rolling restart of PHP on two nodes', ' s'],
   ],
+  fleet: [
+    measureManyHosts,
+    ['30 hosts: second `status`', ' s'],
+    ['30 hosts: its processes and threads for each node', ''],
+    ['30 hosts: until "healthy", with an empty state folder', ' s'],
+    ['30 hosts: CPU of the console and the nodes in a watched minute, for each node', ' s'],
+  ],
+  distant: [measureDistantHosts, ['3 hosts at a round trip of 80 ms: second `status`', ' s']],
   idle: [measureIdle, ['3 healthy nodes: CPU', ' %'], ['3 healthy nodes: memory', ' MB']],
   keys: [
     measureKeys,

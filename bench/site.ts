@@ -8,15 +8,15 @@ import type { ProcessSession } from '../test/e2e/driver.ts';
 import {
   type Command,
   healthyOn,
-  inTurn,
   measureBuilds,
+  mediansInTurns,
   type Setting,
   SIZE,
   withCleanup,
   withConsole,
 } from './builds.ts';
 import { envOf, type Lab, NAMES, run, SETTLE_MS, timed, withLab } from './lab.ts';
-import { type Figure, median } from './statistics.ts';
+import type { Figure } from './statistics.ts';
 import { cpuOf, memoryOf } from './usage.ts';
 
 const BUSY_LOOPS = 16;
@@ -77,20 +77,6 @@ const secondsToCause = (site: Lab, build: Command): Promise<number> =>
 /** Runs a command of the build with this state folder, and resolves with its seconds. Rejects if it does not succeed. */
 const secondsOf = async (site: Lab, build: Command, home: string, ...args: readonly string[]) =>
   (await timed(() => run(site.onJumpHost(...build, ...NAMES, ...args), envOf(home)))) / 1000;
-
-/** The medians of each build's figures. The builds take turns, because the speed of a shared machine drifts. */
-const mediansInTurns = async (
-  { builds, rounds }: Setting,
-  measure: (build: Command) => Promise<readonly number[]>,
-): Promise<readonly (readonly number[])[]> => {
-  const results = await inTurn(Array.from({ length: rounds(3) }), () => measureBuilds(builds, measure));
-  const figureCount = results[0]?.[0]?.length ?? 0;
-  return builds.map((_, build) =>
-    Array.from({ length: figureCount }, (__, at) =>
-      median(results.map((round) => round[build]?.[at] ?? Number.NaN)),
-    ),
-  );
-};
 
 /** Measures what the builds can share one site for: the start and `status`, and then the start during an outage. */
 const measureStarts = async (site: Lab, setting: Setting) => {

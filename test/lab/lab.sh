@@ -10,7 +10,7 @@ export LAB_SUITE=${LAB_SUITE:-bookworm}
 export LAB_CLUSTER=${LAB_CLUSTER:-plasmacloud}
 
 [ -e "$here/$LAB_CLUSTER/cluster.sh" ] || {
-  echo "lab: LAB_CLUSTER=$LAB_CLUSTER is no cluster of the lab: write plasmacloud, shop, hpc, mail, archive, site, cloud, storage, openstack, plain, wrappers or bare" >&2
+  echo "lab: LAB_CLUSTER=$LAB_CLUSTER is no cluster of the lab: write plasmacloud, shop, hpc, mail, archive, site, cloud, storage, openstack, plain, wrappers, fleet or bare" >&2
   exit 64
 }
 damage_of_cluster() { echo 0; }
@@ -44,7 +44,7 @@ usage: npm run lab -- COMMAND
   kill NODE UNIT [SIGNAL]    by systemd on the host (KILL)
   cut NODE [drop|link]       packets vanish silently, or the cable is out
   apart NODE                 the other hosts and it do not reach each other; the console reaches all
-  slow NODE [MS]             every packet takes so much longer, each way (500)
+  slow NODE [MS]             every packet takes so much longer, each way (500); NODE may be jump
   filter NODE PORTS all|new  a firewall drops what comes to these ports (80,443), or only new connections; needs nft
   refuse NODE                sshd and all services are stopped: every connection is refused
   heal NODE                  the link is as it was
@@ -62,7 +62,7 @@ LAB_DIR is $LAB_DIR; LAB_SCALE=$LAB_SCALE shortens the start times.
 LAB_SUITE=$LAB_SUITE is the release of Debian on the hosts: bookworm (systemd 252), trixie (257) or sid.
 LAB_CLUSTER=$LAB_CLUSTER is what runs on them: plasmacloud (simulated); shop, hpc, mail, archive, site, cloud, storage or openstack (Debian's own packages);
 plain (one host with sudo-rs, uutils, busybox and other shells); wrappers (one host with HAProxy, nginx, Apache, cloud-init, Docker and podman);
-bare (hosts that get their software from a script in boots/).
+fleet (30 hosts with nginx and memcached, for the benchmark); bare (hosts that get their software from a script in boots/).
 With LAB_NAME=NAME a command is for another lab, which stands beside the others and knows nothing of them.
 X
 }

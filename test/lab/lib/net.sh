@@ -88,9 +88,9 @@ heal_link() {
 }
 
 # slow_link NODE MS: delays every frame to and from the host. This machine's kernel may lack netem, so a program in the
-# hosts' own Python forwards the frames between the port and the bridge.
+# hosts' own Python forwards the frames between the port and the bridge. The host `jump` borrows that of node01.
 slow_link() {
-  local home=$lab/nodes/$1
+  local home=$lab/nodes/${1/jump/node01}
   end_delay "$1"
   within labsw ip link add "s-$1" type veth peer name "t-$1"
   within labsw ip link set "t-$1" up
@@ -98,11 +98,11 @@ slow_link() {
   within labsw ip link set "p-$1" nomaster
   setsid ip netns exec "${prefix}labsw" chroot "$home/merged" /usr/bin/python3 /opt/lab/delay.py "p-$1" "t-$1" "$2" \
     </dev/null >>"$lab/log/$1.delay" 2>&1 &
-  echo $! >"$home/delay.pid"
+  echo $! >"$home/delay-$1.pid"
 }
 
 end_delay() {
-  local file=$lab/nodes/$1/delay.pid
+  local file=$lab/nodes/${1/jump/node01}/delay-$1.pid
   [ -e "$file" ] || return 0
   kill "$(cat "$file")" 2>/dev/null || true
   rm -f "$file"
