@@ -52,7 +52,7 @@ const isPeriodic = (collector: ScheduledCollector): boolean =>
 const runsOnChange = ({ everyMs, isDue }: ScheduledCollector): boolean =>
   everyMs === undefined && isDue !== undefined;
 /**
- * Whether this is the collector of log errors. It runs after that of the log files, and again at a fault, when any new
+ * Whether this is the collector of log errors. It runs again after that of the log files, and at a fault, when any new
  * line may be a clue.
  */
 const reportsLogs = ({ name }: ScheduledCollector): boolean => name === 'logErrors';
@@ -211,26 +211,32 @@ const pollNode = async (
 ): Promise<void> => {
   const { pendingObservations } = evaluator;
   const node = host.node.name;
-  const isAboutNode = (observation: Observation) => 'node' in observation && observation.node === node;
+  const isResult = (observation: Observation) =>
+    (observation.kind === 'units' || observation.kind === 'connection') && observation.node === node;
   const takeSnapshot = async (): Promise<boolean> => {
     const earlierCount = pendingObservations.length;
     await poller.pollNow([taskId(node, 'units')]);
-    const kind = pendingObservations.slice(earlierCount).find(isAboutNode)?.kind;
+    const kind = pendingObservations.slice(earlierCount).find(isResult)?.kind;
     // The task reports the connection only if it is up while systemd does not respond over it.
     if (kind !== 'connection')
       pendingObservations.push({ kind: 'connection', node, connection: host.connection.state() });
     return kind === 'units';
   };
   if (!(await takeSnapshot())) return;
-  // Where sshd allows few sessions, the slower collectors must wait for the others.
-  const runsAllAtOnce = host.connection.spareChannels() > 1;
-  const isSlow = (collector: ScheduledCollector) => runsOnChange(collector) || reportsLogs(collector);
-  await runCollectors(poller, host, (one) => (isSlow(one) ? runsAllAtOnce : isPeriodic(one)));
-  await runCollectors(poller, host, runsAllAtOnce ? reportsLogs : isSlow);
   // Only an ssh response that comes after the checks have failed proves that the node is still there.
-  const failsAllChecks =
-    !(await passedCheckByNode).has(node) && targets.some((target) => target.node === node);
-  if (failsAllChecks) await takeSnapshot();
+  const isStillThere = passedCheckByNode.then(
+    (passed) => passed.has(node) || !targets.some((target) => target.node === node) || takeSnapshot(),
+  );
+  const isSlow = (collector: ScheduledCollector) => runsOnChange(collector) || reportsLogs(collector);
+  // Where sshd allows few sessions, the slower collectors must wait for the others. That may show only now.
+  const hasSpareSessions = () => host.connection.spareChannels() > 1;
+  const firstRound = runCollectors(poller, host, (one) =>
+    isSlow(one) ? hasSpareSessions() : isPeriodic(one),
+  );
+  const secondRound = firstRound.then(() =>
+    runCollectors(poller, host, hasSpareSessions() ? reportsLogs : isSlow),
+  );
+  if (await isStillThere) await secondRound;
 };
 
 /**

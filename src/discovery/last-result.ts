@@ -169,8 +169,10 @@ const areNodesUnchanged = async (
 ): Promise<boolean> => {
   const results = saved.map((node) => isNodeUnchanged(nodes, node).catch(() => false));
   if (!(await Promise.race(results))) return false;
-  const haveAllAnswered = await waitWhileAnswersCome(results, OTHER_NODES_MS, nodes.signal, clock);
-  return haveAllAnswered && !(await Promise.all(results)).includes(false);
+  const change = new AbortController();
+  for (const result of results) void result.then((isUnchanged) => isUnchanged || change.abort());
+  const signal = AbortSignal.any([nodes.signal, change.signal]);
+  return (await waitWhileAnswersCome(results, OTHER_NODES_MS, signal, clock)) && !signal.aborted;
 };
 
 /** `isRecent`: the result is recent enough to explain a fault. */

@@ -7,16 +7,19 @@ import { loggedBackends } from '../../diagnose/signals/log-errors.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import { changesOfKind, type PlannedChange } from '../../model/planned-change.ts';
 import { serviceByName } from '../../model/topology/graph.ts';
+import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
 import { isUp } from '../../model/unit-state.ts';
-import { changedInstances } from './changed-instances.ts';
 
 type Input = { readonly cluster: Cluster; readonly changes: readonly PlannedChange[] };
 
 /** Returns the running instances of HAProxy that the changes reload or restart. */
 export const reloadedBalancers = ({ cluster, changes }: Input): readonly InstanceState[] =>
-  changedInstances(cluster, changesOfKind(changes, 'reload', 'restart')).filter(
-    ({ service, unit }) => serviceByName(cluster.topology, service)?.proxySyntax === 'haproxy' && isUp(unit),
-  );
+  changesOfKind(changes, 'reload', 'restart')
+    .flatMap(({ node, unit }) => instancesWithUnits(cluster, node, [unit]))
+    .filter(
+      ({ service, unit }) =>
+        serviceByName(cluster.topology, service)?.proxySyntax === 'haproxy' && isUp(unit),
+    );
 
 /** Returns the names of the servers that were taken out of service at run time; undefined if that is not known. */
 const serversTakenOut = (cluster: Cluster, balancer: InstanceState): readonly string[] | undefined => {

@@ -4,7 +4,7 @@ import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import { changedUnits, type PlannedChange } from '../../model/planned-change.ts';
 import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
 
-/** Returns each instance once whose unit is among those that `unitsOf` selects from the changes on its node. */
+/** Returns the instances of the units that `unitsOf` selects from the changes, each once. */
 export const changedInstances = (
   cluster: Cluster,
   changes: readonly PlannedChange[],

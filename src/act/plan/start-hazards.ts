@@ -60,9 +60,9 @@ export const anonymousStopWarnings = (
   cluster: Cluster,
   changes: readonly PlannedChange[],
 ): readonly string[] =>
-  changedInstances(cluster, changesOfKind(changes, 'start', 'restart')).flatMap(
-    (instance) => (isStopLogRead(cluster, instance) && anonymousStopText(cluster, instance)) || [],
-  );
+  changesOfKind(changes, 'start', 'restart')
+    .flatMap((change) => changedInstances(cluster, [change]))
+    .flatMap((instance) => (isStopLogRead(cluster, instance) && anonymousStopText(cluster, instance)) || []);
 
 /**
  * Warns of a start that lets clients in while a colleague may rely on their absence. The operator may undo a stop of

@@ -137,16 +137,17 @@ export class SshNode {
     });
   }
 
-  /** Simulates the console's shared shell: takes the separator from the first line, and runs each further one. */
+  /** Simulates the console's shared shell: takes the separators from the first line, and runs each further one. */
   #runSharedShell(channel: ServerChannel, user: string): void {
-    let separator: string | undefined;
+    let separators: readonly string[] | undefined;
     runLines(channel, (line, onEnd) => {
-      const isCommand = separator !== undefined;
-      separator ??= line;
-      return this.#runScript(channel, isCommand ? line : 'true', false, user, (code) => {
-        if (isCommand) {
-          channel.stderr.write(separator);
-          channel.write(`${separator}${code}${separator}`);
+      const [ofOutput, ofErrors] = separators ?? [];
+      const script = separators === undefined ? 'true' : line;
+      separators ??= line.split(' ');
+      return this.#runScript(channel, script, false, user, (code) => {
+        if (ofErrors !== undefined) {
+          channel.stderr.write(ofErrors);
+          channel.write(`${ofOutput}${code}${ofOutput}`);
         }
         onEnd(code, false);
       });

@@ -78,7 +78,7 @@ const summarise = async (
 ) => {
   const lines = await shell.lines(
     scriptCommand(SUMMARY_SCRIPT, [(sinceMs / 1000).toFixed(3), ...units]),
-    // In a console, this could hold up a snapshot.
+    // A console does not use the shared shell for it, where it could delay a snapshot.
     { ...LIMITS, isShared: isOnce },
   );
   return lines && parseSummary(lines);

@@ -3,6 +3,7 @@
  * collector reads the service's older log once, which shows whether it is new. observe/files/ reads log files.
  */
 
+import PQueue from 'p-queue';
 import { NEW_NORMAL_MS } from '../../analyse/baseline.ts';
 import type { Span } from '../../analyse/episodes.ts';
 import { journalsWithoutPast } from '../../analyse/log-errors.ts';
@@ -27,6 +28,8 @@ const SAMPLE_AGES_MS = [0, 15_000, 120_000, 900_000, 4 * 3_600_000, NEW_NORMAL_M
 /** A unit counts as quiet for this long before its first line, if the journal goes back that far. */
 const QUIET_MS = 600_000;
 const RETRY_MS = 60_000;
+/** In an incident, many services begin to log errors at once, and their node may already be overloaded. */
+const CONCURRENT_HISTORIES = 2;
 /** Smaller changes of the node's clock offset are ignored, because they would make every result a new one. */
 const SKEW_TOLERANCE_MS = 1000;
 /** A query for any line of systemd, which shows that the journal reaches back to a certain time. */
@@ -161,12 +164,12 @@ const readMissingHistories = async (
   units: readonly UnitName[],
   nodeNowMs: number,
 ): Promise<void> => {
-  const readings = journalsWithoutPast(run.analysis.logs, nodeNowMs).map(async (log) => {
+  const readings = journalsWithoutPast(run.analysis.logs, nodeNowMs).map((log) => async () => {
     const serviceUnits = units.filter((unit) => tallyKeyOf(run, unit) === log);
     const history = serviceUnits.length > 0 && (await readHistory(query, serviceUnits, nodeNowMs));
     if (history && !run.shell.signal.aborted) run.analyse({ kind: 'journal-history', log, ...history });
   });
-  await Promise.all(readings);
+  await new PQueue({ concurrency: CONCURRENT_HISTORIES }).addAll(readings);
 };
 
 const isFlooded = ({ clock }: CollectorRun, { lastFloodAtMs }: State): boolean =>

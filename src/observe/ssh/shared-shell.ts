@@ -4,7 +4,6 @@
  */
 
 import { randomUUID } from 'node:crypto';
-import { afterActiveMs } from '../../lib/active-time.ts';
 import type { CancelTimer } from '../../lib/clock.ts';
 import { sanitiseBlock } from '../../model/text/sanitise.ts';
 import { remoteCommand } from '../../model/text/shell-quote.ts';
@@ -12,23 +11,26 @@ import type { OpenProcess } from './process.ts';
 import { createOutputBuffer, type ProcessOptions, type ProcessResult, STDERR_KEPT_CHARS } from './process.ts';
 
 /**
- * The first line of the input is a random separator, which no log line can imitate. It ends the stderr of each command,
- * and encloses the exit code that ends its stdout.
+ * The first line of the input has two random separators, which no log line can imitate. One encloses the exit code that
+ * ends the stdout of each command, and the other ends its stderr.
  */
 export const SHARED_SHELL = remoteCommand([
   'sh',
   '-c',
-  'read -r end; while read -r line; do eval "$line" </dev/null; code=$?; printf %s "$end" >&2; printf %s "$end$code$end"; done',
+  'read -r out err; while read -r line; do eval "$line" </dev/null; code=$?; printf %s "$err" >&2; printf %s "$out$code$out"; done',
 ]);
 
 /**
- * How long a command may hold up the later ones before they get sessions of their own, ms. On a busy node every command
- * is slow, and more sessions would only add to its load.
+ * How long a command may hold up the later ones before they get sessions of their own, ms. The limit is twice as long as
+ * the slowest recent command took, because on a busy node more sessions would only add to the load.
  */
 const PATIENCE_MS = { min: 300, max: 1500 };
-/** The end of stderr may arrive this much later than the end of stdout. A login script may also have discarded it. */
+/** A command waits for all those before it at most for this share of its timeout. */
+const WAIT_SHARE = 1 / 3;
+/** The end of stderr may arrive this much later than the end of stdout, ms. */
 const STDERR_DELAY_MS = 1500;
-const EXIT_CODE_BYTES = 3;
+const EXIT_CODE = /^\d{1,3}$/u;
+const EXIT_CODE_BYTES = 4;
 
 /** Resolves to undefined if the line must be run in a session of its own instead. */
 type RunLine = (line: string, options: ProcessOptions) => Promise<ProcessResult | undefined>;
@@ -58,11 +60,9 @@ const createRequest = ({ maxBytes, clock, signal }: ProcessOptions) => {
   const output = createOutputBuffer(maxBytes);
   const code = createOutputBuffer(EXIT_CODE_BYTES);
   const errors = createOutputBuffer(STDERR_KEPT_CHARS);
-  let isSettled = false;
+  const timers: CancelTimer[] = [];
   const cancel = (): void => settle('cancelled');
   const settle = (end: ProcessResult['end'] | undefined): void => {
-    if (isSettled) return;
-    isSettled = true;
     signal?.removeEventListener('abort', cancel);
     resolve(
       end && {
@@ -78,101 +78,114 @@ const createRequest = ({ maxBytes, clock, signal }: ProcessOptions) => {
   };
   signal?.addEventListener('abort', cancel, { once: true });
   if (signal?.aborted) cancel();
-  return { result, output, code, errors, settle, clock };
+  return {
+    result,
+    output,
+    code,
+    errors,
+    clock,
+    /** The timers outlast a cancellation, because a command that hangs would otherwise block the shell for good. */
+    after: (ms: number, onTime: () => void): void => void timers.push(clock.afterActiveMs(ms, onTime)),
+    /** Settles the request, and ends its timers. */
+    finish: (end: ProcessResult['end'] | undefined): void => {
+      for (const cancelTimer of timers.splice(0)) cancelTimer();
+      settle(end);
+    },
+  };
 };
 
-type Request = ReturnType<typeof createRequest> & { endDeadline: CancelTimer };
+type Request = ReturnType<typeof createRequest>;
 
-/** Wraps a running `SHARED_SHELL`. `onLost` is called if it ends by itself, and `onUnfit` if it has no stderr. */
+/**
+ * Wraps a running `SHARED_SHELL`. `onLost` is called if it ends by itself, and `onUnfit` if its answers do not have the
+ * expected form, as when a login script redirects stderr.
+ */
 const createSession = (shell: OpenProcess, onLost: () => void, onUnfit: () => void) => {
-  const separator = `~${randomUUID()}`;
+  const separators = { output: `~${randomUUID()}`, errors: `~${randomUUID()}` };
   /** The requests whose stdout, or whose stderr, has not ended yet. The node runs the first of `unanswered`. */
-  const unanswered: Request[] = [];
-  const awaitingErrors: Request[] = [];
+  let unanswered: Request[] = [];
+  let awaitingErrors: Request[] = [];
   /** What stdout has next. */
   let part: 'output' | 'code' = 'output';
-  let status: 'ready' | 'stalled' | 'closed' = 'ready';
+  /** A `stalled` shell takes no line until it answers. A `retiring` one has lines that it should no longer run. */
+  let status: 'ready' | 'stalled' | 'retiring' | 'closed' = 'ready';
   /** When the running command began, monotonic ms, and the longest duration among the recent ones. */
   let beganMs = 0;
   let slowestMs = PATIENCE_MS.max;
-  let cancelPatience: CancelTimer | undefined;
 
   const close = (): void => {
     status = 'closed';
-    cancelPatience?.();
     shell.close();
-    for (const request of unanswered.splice(0)) {
-      request.endDeadline();
-      request.settle(undefined);
-    }
+    for (const request of [...unanswered.splice(0), ...awaitingErrors.splice(0)]) request.finish(undefined);
   };
-  const watchRunningCommand = ({ clock }: Request): void => {
-    beganMs = clock.monotonic();
+  const giveUp = (): void => {
+    onUnfit();
+    close();
+  };
+  /** Sends the lines behind the running one to sessions of their own. */
+  const releaseWaiting = (): void => {
+    const waiting = unanswered.slice(1);
+    unanswered = unanswered.slice(0, 1);
+    awaitingErrors = awaitingErrors.filter((request) => !waiting.includes(request));
+    for (const request of waiting) request.finish(undefined);
+    if (waiting.length > 0) status = 'retiring';
+    else if (status === 'ready') status = 'stalled';
+  };
+  const watchRunningCommand = (request: Request): void => {
+    beganMs = request.clock.monotonic();
     const patienceMs = Math.min(PATIENCE_MS.max, Math.max(PATIENCE_MS.min, 2 * slowestMs));
-    cancelPatience = afterActiveMs(patienceMs, () => {
-      status = 'stalled';
-      // The shell may still run these lines later, and their answers are then dropped.
-      for (const request of unanswered.slice(1)) request.settle(undefined);
-    });
+    request.after(patienceMs, () => request === unanswered[0] && releaseWaiting());
   };
-  /** Without the ends of stderr, no later error could be assigned to its command, so the shell is then given up. */
-  const awaitErrors = (request: Request): void => {
-    request.endDeadline = afterActiveMs(STDERR_DELAY_MS, () => {
-      request.settle('exited');
-      if (status !== 'closed') onUnfit();
-      close();
-    });
+  const finishIfComplete = (request: Request | undefined): void => {
+    if (request === undefined || unanswered.includes(request) || awaitingErrors.includes(request)) return;
+    request.finish('exited');
+    if (status === 'retiring' && unanswered.length + awaitingErrors.length === 0) close();
   };
-  const endOutput = (): void => {
-    const request = unanswered.shift();
-    if (request === undefined) return;
-    request.endDeadline();
-    cancelPatience?.();
-    status = 'ready';
+  const endOutput = (request: Request): void => {
+    unanswered.shift();
+    if (status === 'stalled') status = 'ready';
     slowestMs = Math.max(request.clock.monotonic() - beganMs, 0.75 * slowestMs);
-    // Pausing the stream stops the node from sending more between two requests.
+    // Pausing the stream stops the node from flooding it between two requests.
     if (unanswered[0]) watchRunningCommand(unanswered[0]);
     else shell.stdout.pause();
-    if (awaitingErrors.includes(request)) awaitErrors(request);
-    else request.settle('exited');
+    request.after(STDERR_DELAY_MS, giveUp);
+    finishIfComplete(request);
   };
   const onOutputSeparator = (): void => {
+    const [request] = unanswered;
     part = part === 'output' ? 'code' : 'output';
-    if (part === 'output') endOutput();
-  };
-  const onErrorSeparator = (): void => {
-    const request = awaitingErrors.shift();
-    if (request === undefined || unanswered.includes(request)) return;
-    request.endDeadline();
-    request.settle('exited');
+    if (part === 'code' || request === undefined) return;
+    if (EXIT_CODE.test(request.code.text())) endOutput(request);
+    else giveUp();
   };
 
-  shell.stdout.on(
-    'data',
-    splitAt(separator, (data) => unanswered[0]?.[part].take(data), onOutputSeparator),
-  );
+  const onOutput = (data: Buffer) => unanswered[0]?.[part].take(data);
+  const onErrors = (data: Buffer) => awaitingErrors[0]?.errors.take(data);
+  shell.stdout.on('data', splitAt(separators.output, onOutput, onOutputSeparator));
   shell.stderr.on(
     'data',
-    splitAt(separator, (data) => awaitingErrors[0]?.errors.take(data), onErrorSeparator),
+    splitAt(separators.errors, onErrors, () => finishIfComplete(awaitingErrors.shift())),
   );
   void shell.ended.then(() => {
     if (status !== 'closed') onLost();
     close();
   });
-  shell.stdin.write(`${separator}\n`);
+  shell.stdin.write(`${separators.output} ${separators.errors}\n`);
 
   const run: RunLine = async (line, options) => {
-    if (status === 'stalled') return undefined;
-    // The deadline outlasts a cancellation, because a command that hangs would block the shell for good.
-    const startDeadline = (): CancelTimer =>
-      afterActiveMs(options.timeoutMs, () => {
-        request.settle('timeout');
-        if (request === unanswered[0]) close();
-        else request.endDeadline = startDeadline();
-      });
-    const request: Request = { ...createRequest(options), endDeadline: startDeadline() };
+    if (status !== 'ready') return undefined;
+    const request = createRequest(options);
+    request.after(options.timeoutMs, () => {
+      request.finish('timeout');
+      close();
+    });
     awaitingErrors.push(request);
     if (unanswered.push(request) === 1) watchRunningCommand(request);
+    else
+      request.after(
+        options.timeoutMs * WAIT_SHARE,
+        () => unanswered.indexOf(request) > 0 && releaseWaiting(),
+      );
     shell.stdout.resume();
     shell.stdin.write(`${line}\n`);
     return request.result;

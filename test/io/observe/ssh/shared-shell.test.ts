@@ -100,7 +100,7 @@ it('different commands share one session, and each gets its own exit code', asyn
 
 it('sends commands without waiting for earlier answers, and gives each its own output and errors', async () => {
   const { server, run } = await connect((command, channel) => {
-    // The shell starts only when the separator and all five lines have arrived.
+    // The shell starts only when the separators and all five lines have arrived.
     realShell(`head -n 6 | tac | tac | ${command}`, channel);
   });
   const numbers = [1, 2, 3, 4, 5];
@@ -135,10 +135,16 @@ it('keeps output that looks like the beginning of the separator', async () => {
   expect(await run("printf 'a~'; sleep 0.05; printf '~b~'")).toMatchObject({ stdout: 'a~~b~' });
 });
 
-it('answers every command if a login script discards stderr', async () => {
-  const { run } = await connect((command, channel) => realShell(`exec 2>/dev/null; ${command}`, channel));
-  for (const text of ['one', 'two']) expect(await run(`echo ${text}`)).toMatchObject({ stdout: `${text}\n` });
-});
+it.each(['2>/dev/null', '2>&1'])(
+  'answers every command if a login script has `exec %s`',
+  async (redirection) => {
+    const { run } = await connect((command, channel) =>
+      realShell(`exec ${redirection}; ${command}`, channel),
+    );
+    const results = await Promise.all([1, 2, 3].map((n) => run(`echo out ${n}; (exit ${n})`)));
+    expect(results).toMatchObject([1, 2, 3].map((n) => ({ stdout: `out ${n}\n`, exitCode: n })));
+  },
+);
 
 it('a hanging command does not block other commands', async () => {
   const { directory, run } = await connect();
