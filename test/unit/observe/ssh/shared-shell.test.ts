@@ -4,21 +4,10 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import { createSharedShell } from '../../../../src/observe/ssh/shared-shell.ts';
 
-beforeEach(
-  () =>
-    void vi.useFakeTimers({
-      toFake: [
-        'setTimeout',
-        'clearTimeout',
-        'setInterval',
-        'clearInterval',
-        'setImmediate',
-        'clearImmediate',
-        'performance',
-      ],
-    }),
-);
+beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
+
+const clock = { ...systemClock, monotonic: () => Date.now(), afterActiveMs: systemClock.after };
 
 const scriptedNode = () => {
   const shell = {
@@ -32,7 +21,7 @@ const scriptedNode = () => {
   let separators: readonly string[] | undefined;
   return {
     close: shell.close,
-    run: (timeoutMs: number) => runLine('true', { timeoutMs, maxBytes: 1000, clock: systemClock }),
+    run: (timeoutMs: number) => runLine('true', { timeoutMs, maxBytes: 1000, clock }),
     /** Ends the running command after `ms`. */
     answerAfter: async (ms: number, code = '0') => {
       await vi.advanceTimersByTimeAsync(ms);
