@@ -105,7 +105,8 @@ it('uses truncated output, and reports the configuration as incomplete', async (
     const result = await node.shellWith().run(line);
     return result.ok ? { ...result, stdout: result.stdout.replace(/(?<=:808)0.*/su, '') } : result;
   };
-  const servers = await readServers(shellOn({ runLine } as unknown as SshConnection), [UNIT]);
+  const { state } = node.shellWith();
+  const servers = await readServers(shellOn({ runLine, state } as unknown as SshConnection), [UNIT]);
   expect(servers?.get(UNIT)?.configuration).toMatchObject({
     listeners: [{ ports: [80] }],
     problems: [{ path: `${node.root}/a.cfg`, why: expect.stringContaining('only in part') }],
