@@ -6,6 +6,7 @@
 import { createHash } from 'node:crypto';
 import { chmodSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { shippedSoftware } from '../src/config/topology/known-software.ts';
+import { FINGERPRINT_PARTS } from '../src/discovery/last-result.ts';
 import { RESUME, VERBS, verbs } from '../src/model/actions/verbs.ts';
 import { remoteCommand } from '../src/model/text/shell-quote.ts';
 import { type Command, marker } from '../src/observe/collect/parts.ts';
@@ -18,28 +19,27 @@ import { READ_SCRIPT, readCommand } from '../src/observe/files/read-ranges.ts';
 import { FOLLOW_UP_SCRIPT } from '../src/observe/follow-ups/script.ts';
 import { LIST_PROCESSES } from '../src/observe/host/activity.ts';
 import { CLOUD_INIT_COMMAND } from '../src/observe/host/cloud-init.ts';
-import { HANG_SURVEY_PARTS } from '../src/observe/host/host-collector.ts';
+import { HANG_SURVEY_PARTS, PROGRAM_NAMES_COMMAND } from '../src/observe/host/host-collector.ts';
 import { hostCommand } from '../src/observe/host/host-command.ts';
 import { SHUTDOWN_PARTS } from '../src/observe/host/shutdown.ts';
 import { SUMMARY_SCRIPT } from '../src/observe/journal/journal-summary.ts';
 import { LISTENERS_PARTS } from '../src/observe/poll/passive-port-checks.ts';
 import { LIMIT_PARTS } from '../src/observe/processes/limits.ts';
-import { PROGRAMS_COMMAND, pm2LogParts } from '../src/observe/processes/managed-programs.ts';
-import { PROCESSES_COMMAND, processStatsParts } from '../src/observe/processes/process-stats.ts';
-import { CONTENTS_PARTS } from '../src/observe/processes/unit-contents.ts';
+import { pm2LogParts } from '../src/observe/processes/managed-programs.ts';
+import { ADDRESS_PARTS, FEW_CONNECTIONS_PARTS } from '../src/observe/processes/process-stats.ts';
+import { PROCESSES_COMMAND } from '../src/observe/processes/table.ts';
 import {
   CONFIGURATION_COMMAND_START,
   configurationCommand,
   SYNTAXES,
 } from '../src/observe/servers/read-configuration.ts';
-import { QUEUES_COMMAND } from '../src/observe/sockets/accept-queues.ts';
 import { LISTENING_COMMAND } from '../src/observe/sockets/sockets.ts';
+import { CONNECTIONS_PARTS, LISTENING_PARTS } from '../src/observe/sockets/tables.ts';
 import { ABANDONED_COMMAND } from '../src/observe/sockets/unused-ports.ts';
-import { WAIT_PARTS } from '../src/observe/sockets/waits.ts';
 import { CHANGES_COMMAND, RPM_COMMAND } from '../src/observe/software/changes.ts';
 import { JOB_QUEUE_PARTS } from '../src/observe/systemd/job-queue.ts';
-import { FILES_COMMAND, RSS_COMMAND } from '../src/observe/systemd/unit-list.ts';
-import { ACCOUNTS_PARTS } from '../src/observe/systemd/user-units.ts';
+import { FILES_COMMAND } from '../src/observe/systemd/unit-list.ts';
+import { ACCOUNT_COMMAND, LINGERING_PARTS } from '../src/observe/systemd/user-units.ts';
 
 /** The lines that replace each `{{name}}` in a template. */
 type Placeholders = Readonly<Record<string, readonly string[]>>;
@@ -91,7 +91,6 @@ const scriptHashes = (): readonly string[] =>
 
 const filterPlaceholders = (): Placeholders => {
   const readArgv = readCommand([]);
-  const { addresses, connecting, logins, client } = processStatsParts([]);
   // Without folders, the commands that search folders end with `--`.
   const searchesFolders = (command: Command): boolean => command.at(-1) === '--';
   const hints = hintCommands([]);
@@ -103,31 +102,27 @@ const filterPlaceholders = (): Placeholders => {
     configurationStart: [withArguments(CONFIGURATION_COMMAND_START)],
     configurationHashes: configurationHashes(),
     unitFiles: allow(FILES_COMMAND),
+    runningUnits: allow(...FINGERPRINT_PARTS.files),
     logListing: [listingOptions()],
     logFiles: allow(NOW_COMMAND, ...hints.filter((command) => !searchesFolders(command))),
     logSettings: hints.filter(searchesFolders).map(withArguments).join(' | \\\n').split('\n'),
     localTime: allow(...pm2LogParts('').now),
     host: allowLines(hostCommand([], false)),
-    hangingMounts: allow(...Object.values(HANG_SURVEY_PARTS).flat()),
+    hangingMounts: allow(PROGRAM_NAMES_COMMAND, ...Object.values(HANG_SURVEY_PARTS).flat()),
     processes: allow(
       ...LIMIT_PARTS.processes,
-      RSS_COMMAND,
-      PROGRAMS_COMMAND,
       PROCESSES_COMMAND,
       LIST_PROCESSES,
-      ...CONTENTS_PARTS.processes,
       ...JOB_QUEUE_PARTS.processes,
     ),
     network: allow(
       ...LISTENERS_PARTS.begin,
       LISTENING_COMMAND,
-      QUEUES_COMMAND,
+      ...LISTENING_PARTS.listeners,
       ABANDONED_COMMAND,
-      ...Object.values(WAIT_PARTS).flat(),
-      ...connecting,
-      ...logins,
-      ...client,
-      ...addresses,
+      ...[CONNECTIONS_PARTS, FEW_CONNECTIONS_PARTS, ADDRESS_PARTS].flatMap((parts) =>
+        Object.values(parts).flat(),
+      ),
       ...JOB_QUEUE_PARTS.links,
     ),
     cloudInit: allow(CLOUD_INIT_COMMAND),
@@ -137,7 +132,7 @@ const filterPlaceholders = (): Placeholders => {
       ...SHUTDOWN_PARTS.locks,
       ...SHUTDOWN_PARTS.memory,
     ),
-    accounts: allow(...Object.values(ACCOUNTS_PARTS).flat()),
+    accounts: allow(ACCOUNT_COMMAND, ...LINGERING_PARTS.lingering),
     changes: allowLines(CHANGES_COMMAND, RPM_COMMAND),
   };
 };

@@ -87,6 +87,7 @@ export const collectorTasks = ({
   cluster,
   pollNow,
   stability,
+  isOnce,
 }: PollTaskOptions) => {
   const collectorsByNode = new Map(
     nodes.map(({ node: { name: node }, collectors }) => [
@@ -222,6 +223,16 @@ export const collectorTasks = ({
     run: async (signal) => isPremature(collector) || runCollector(nodeCollector, collector, signal),
   });
 
+  /** Schedules the collectors that must be repeated in the present state of the cluster. Returns whether there are any. */
+  const scheduleRepeats = ({ node }: NodeCollector): boolean => {
+    const repeated = collectorsOn(node.name).filter(({ repeatsWhile }) =>
+      repeatsWhile?.(cluster(), node, focusOn(cluster(), node.name)),
+    );
+    // The trigger `reload` is used for its cooldown; no daemon-reload need have happened.
+    for (const collector of repeated) scheduleRun(collector, 'reload');
+    return repeated.length > 0;
+  };
+
   return {
     all: nodes.flatMap((nodeCollector) =>
       collectorsOn(nodeCollector.node.name).map((collector) => taskOf(nodeCollector, collector)),
@@ -236,18 +247,38 @@ export const collectorTasks = ({
       snapshot: NodeUnits,
       previous: NodeUnits | undefined,
     ): void => {
-      for (const collector of collectorsOn(nodeCollector.node.name)) {
-        if (collector.isDue?.(snapshot, previous, nodeCollector)) void pollNow([collector.id]);
-        // The trigger `reload` is used for its cooldown; no daemon-reload need have happened.
-        if (
-          collector.repeatsWhile?.(cluster(), nodeCollector.node, focusOn(cluster(), nodeCollector.node.name))
-        )
-          scheduleRun(collector, 'reload');
-      }
+      // In a one-shot command, nothing else starts the periodic collectors.
+      const isFirstRun = (collector: CollectorState): boolean =>
+        isOnce === true &&
+        previous === undefined &&
+        collector.everyMs !== undefined &&
+        !runsAtFault(collector);
+      const dueCollectors = collectorsOn(nodeCollector.node.name).filter(
+        (collector) => isFirstRun(collector) || collector.isDue?.(snapshot, previous, nodeCollector),
+      );
+      for (const { id } of dueCollectors) void pollNow([id]);
+      scheduleRepeats(nodeCollector);
       runPending(nodeCollector.node.name);
     },
-    /** Fires `fault` for each cause that is new, or has a new kind or place. Must be called after each evaluation. */
-    fireOnFaults: (): void => {
+    /**
+     * Runs the collectors that would, in the console, find something to read at their next interval because of the last
+     * evaluation. `isFirst`: no earlier evaluation has called for them.
+     */
+    followEvaluation: (isFirst: boolean): void => {
+      for (const nodeCollector of nodes.filter(({ node }) => cluster().facts.units.has(node.name))) {
+        const dueCollectors = collectorsOn(nodeCollector.node.name).filter(
+          (collector) =>
+            collector.needsLogs || (isFirst && collector.everyMs !== undefined && runsAtFault(collector)),
+        );
+        for (const { id } of dueCollectors) void pollNow([id]);
+        if (scheduleRepeats(nodeCollector)) runPending(nodeCollector.node.name);
+      }
+    },
+    /**
+     * Fires `fault` for each cause that is new, or has a new kind or place. Must be called after each evaluation.
+     * Returns whether there was a new fault.
+     */
+    fireOnFaults: (): boolean => {
       const currentCluster = cluster();
       const faults = [...currentCluster.causes, ...currentCluster.warnings];
       const newFaults = faults.filter((cause) => !knownFaultKeys.has(faultKey(cause)));
@@ -260,6 +291,7 @@ export const collectorTasks = ({
         nodesAwaitingSnapshot.delete(node);
         runPending(node);
       }
+      return newFaults.length > 0;
     },
   };
 };

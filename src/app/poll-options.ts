@@ -14,8 +14,8 @@ export type PollTaskOptions = {
   readonly config: Config;
   readonly nodes: readonly NodeCollector[];
   readonly probe: Prober['probe'];
-  /** The timeout of a snapshot including the login, ms, if no earlier poll has logged in. */
-  readonly loginMs?: number;
+  /** True for a one-shot command such as `status`, whose tasks do not repeat by themselves. */
+  readonly isOnce?: true;
   readonly clock: Clock;
   /** `isRoutine`: the result can wait for the next tick of the clock. */
   readonly observe: (observation: Observation, isRoutine?: boolean) => void;

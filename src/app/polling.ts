@@ -1,7 +1,6 @@
 /**
  * Creates the tasks that poll the cluster: one for each health check, for each node's snapshot of its systemd units,
- * and for each collector of a node. The console repeats them, while `status` runs them until each has a result
- * (poll-once.ts). A stable node, on which nothing has changed for a while, is polled less often until it is woken.
+ * and for each collector of a node. watch.ts runs them. A stable node, on which nothing has changed for a while, is polled less often until it is woken.
  */
 
 import { isDeepStrictEqual } from 'node:util';
@@ -19,6 +18,14 @@ import { runState } from '../observe/systemd/unit-signals.ts';
 import { checkTasks } from './check-tasks.ts';
 import { collectorTasks, taskId } from './collector-tasks.ts';
 import type { PollTaskOptions } from './poll-options.ts';
+
+/**
+ * The time that a one-shot command allows for the login and the snapshot of `LOGIN_BATCH_SIZE` nodes. More nodes log in
+ * in turns, and get more time.
+ */
+const LOGIN_BATCH_MS = 5000;
+const LOGIN_BATCH_SIZE = 8;
+const LOGIN_MAX_MS = 60_000;
 
 /**
  * Whether to check the account's rights. A read-only console does not need them, and a sudo that asks for a password
@@ -47,7 +54,7 @@ const outdatedUnitsKey = ({ units }: NodeUnits): string =>
 /** Reports the snapshots of one node. A failure to take one is reported as a failure of the node's ssh connection. */
 const createSnapshotReporter = (
   nodeCollector: NodeCollector,
-  { loginMs, clock, observe, observeUrgently = observe, isActionWaiting, stability }: PollTaskOptions,
+  { isOnce, clock, observe, observeUrgently = observe, isActionWaiting, stability }: PollTaskOptions,
   onReported: (nodeCollector: NodeCollector, snapshot: NodeUnits, previous: NodeUnits | undefined) => void,
 ) => {
   const { connection } = nodeCollector;
@@ -57,11 +64,15 @@ const createSnapshotReporter = (
   let lastFailure: SshFailure | undefined;
   let hasReportedFailure = false;
 
+  /** The console is told of each change of a connection. A one-shot command looks at it after each snapshot. */
+  const reportConnection = (): void => {
+    if (isOnce) observe({ kind: 'connection', node, connection: connection.state() });
+  };
+
   const reportFailure = (failure: SshFailure): void => {
-    // Only a one-shot command, such as `status`, sets `loginMs`.
-    const isConsole = loginMs === undefined;
+    reportConnection();
     // The console does not report a single timeout: it queries systemd again first.
-    const isToleratedTimeout = failure.kind === 'timeout' && lastFailure?.kind !== 'timeout' && isConsole;
+    const isToleratedTimeout = failure.kind === 'timeout' && lastFailure?.kind !== 'timeout' && !isOnce;
     if (lastFailure === undefined && previous !== undefined) stability?.wake(node);
     lastFailure = failure;
     if (connection.state().state !== 'up' || isToleratedTimeout) return;
@@ -71,6 +82,7 @@ const createSnapshotReporter = (
 
   const reportSnapshot = (snapshot: NodeUnits): void => {
     lastFailure = undefined;
+    reportConnection();
     if (previous === undefined) observeUrgently({ kind: 'units', node, snapshot });
     else observe({ kind: 'units', node, snapshot }, isUnchanged(snapshot, previous) && !isActionWaiting?.());
     onReported(nodeCollector, snapshot, previous);
@@ -79,17 +91,28 @@ const createSnapshotReporter = (
     hasReportedFailure = false;
   };
 
-  return { reportFailure, reportSnapshot };
+  return {
+    reportFailure,
+    reportSnapshot,
+    hasSnapshot: () => previous !== undefined && lastFailure === undefined,
+  };
 };
 
 /** Creates all tasks, and the functions with which the console runs some of them early. Nothing runs by itself. */
 export const pollTasks = (options: PollTaskOptions) => {
-  const { config, nodes, loginMs, clock, isActionWaiting, cluster, pollNow } = options;
+  const { config, nodes, isOnce, clock, observe, isActionWaiting, cluster, pollNow } = options;
+  const loginMs =
+    isOnce && Math.min(LOGIN_MAX_MS, LOGIN_BATCH_MS * Math.ceil(nodes.length / LOGIN_BATCH_SIZE));
   const { intervalMs } = config.poll;
   /** The nodes whose next snapshot is taken even if their systemd has sent no signal. */
   const nodesNeedingSnapshot = new Set<NodeName>();
   /** When each node was last polled because it had become reachable again, in monotonic ms. */
   const recoveryPolledAtMs = new Map<NodeName, number>();
+
+  const createdMs = clock.monotonic();
+  /** Without services, a second snapshot would only delay discovery, which is about to replace these tasks. */
+  const awaitsDiscovery = (): boolean =>
+    config.topology.services.length === 0 && clock.monotonic() - createdMs < STABLE_INTERVAL_MS;
 
   /** Takes a snapshot of one node now, after the tasks `earlierTaskIds`. */
   const pollUnits = (node: NodeName, earlierTaskIds: readonly string[]): void => {
@@ -168,6 +191,7 @@ export const pollTasks = (options: PollTaskOptions) => {
       },
       run: async (signal) => {
         const wasRequested = nodesNeedingSnapshot.delete(node);
+        if (awaitsDiscovery() && reporter.hasSnapshot()) return true;
         // Confirming that the last snapshot is still valid is cheaper than taking a new one.
         const reusedResult =
           wasRequested || isActionWaiting?.() ? undefined : await nodeCollector.confirm(signal);
@@ -207,5 +231,13 @@ export const pollTasks = (options: PollTaskOptions) => {
       void pollNow([taskId(node, 'units')]);
     },
     takeSnapshot: (node: NodeName): void => pollUnits(node, []),
+    /** Reads the memory usage of the units that the last evaluation found unhealthy, without a new snapshot. */
+    readMemoryUsage: (signal: AbortSignal): Promise<unknown> =>
+      Promise.all(
+        nodes.map(async ({ node, readMemoryUsage }) => {
+          const snapshot = await readMemoryUsage(signal).catch(() => undefined);
+          if (snapshot !== undefined) observe({ kind: 'units', node: node.name, snapshot });
+        }),
+      ),
   };
 };

@@ -18,9 +18,7 @@ import { createRunner } from '../act/run/run.ts';
 import type { RunnerOptions } from '../act/run/runner-options.ts';
 import { createShells } from '../act/run/shell.ts';
 import type { SudoPassword } from '../act/run/sudo-password.ts';
-import { probeOptionsOf } from '../config/evaluation-options.ts';
 import type { Config } from '../config/types.ts';
-import { focusOn } from '../diagnose/focus.ts';
 import type { CancelTimer, Clock } from '../lib/clock.ts';
 import { watchFiles } from '../lib/file-watch.ts';
 import type { Action, Plan } from '../model/action.ts';
@@ -37,10 +35,8 @@ import { createNodeFeeds, type NodeFeeds } from '../observe/collect/node-feeds.t
 import type { SeenLines } from '../observe/journal/journal-intake.ts';
 import type { Network } from '../observe/network.ts';
 import type { Inbox } from '../observe/poll/inbox.ts';
-import { type CollectorMemories, nodeCollectors } from '../observe/poll/node-collector.ts';
-import { createNodeStability } from '../observe/poll/node-stability.ts';
+import type { CollectorMemories } from '../observe/poll/node-collector.ts';
 import { echoWatch, sensitivityOf, withPassivePortChecks } from '../observe/poll/passive-port-checks.ts';
-import { createPoller, tickMsFor } from '../observe/poll/poller.ts';
 import type { SshPool } from '../observe/ssh/pool.ts';
 import { waitAtMost } from '../observe/ssh/wait.ts';
 import type { RootAccess } from '../observe/sudo/as-root.ts';
@@ -52,10 +48,10 @@ import { planningState } from '../state/unit-preview.ts';
 import { readAuditFacts } from './audit-facts.ts';
 import { createReadingsWait, type NodeReading } from './await-readings.ts';
 import { comparisonReadings } from './comparison-readings.ts';
-import { consoleActionsReader } from './console-actions.ts';
-import { pollTasks, shouldCheckRights } from './polling.ts';
+import { shouldCheckRights } from './polling.ts';
 import { createRecentActions } from './recent-actions.ts';
 import { replanWhileConfirming } from './replan.ts';
+import { createWatch } from './watch.ts';
 import { writeMaintenance } from './write-maintenance.ts';
 
 /** How long `stop` waits for the audit to record the running actions, and then for the copies in the system log. */
@@ -108,48 +104,31 @@ export const createSession = ({
   const facts = () => store.getState().facts;
   const subscribe = (listener: () => void) => store.subscribe(() => listener());
   // The parts below refer to each other, but only in callbacks that run after all of them exist.
-  const stability = createNodeStability(clock, inventory.nodes.length, (node) => tasks.pollSecondary(node));
-  const { isStable } = stability;
-  const prober = network.createProber({
-    ...probeOptionsOf(config),
+  const isStable = (node: NodeName): boolean => stability.isStable(node);
+  const portChecks = { connection, intervalMs: poll.intervalMs, clock, isStable };
+  const { stability, prober, nodes, tasks, poller } = createWatch({
+    config,
+    connections,
+    createProber: network.createProber,
+    knownRoutes,
+    memories: collectorMemories,
     clock,
     random,
-    connection,
-    knownRoutes,
-    isStable,
-  });
-
-  const nodes = nodeCollectors(config, connection, {
-    clock,
     cluster,
-    focusOn,
-    memories: collectorMemories,
-    readConsoleActions: consoleActionsReader(config),
-    signalFeed: (node) => feeds.signalFeed(node),
-    takeLogs: (node) => feeds.takeLogs(node),
-    optInCollectors: [
-      'backlog',
-      'logSamples',
+    observe,
+    observeUrgently: inbox.push,
+    extraCollectors: [
       'starts',
       'journal',
       'sudo-log',
       'unit-list',
       ...(shouldCheckRights(config) ? ['rights'] : []),
     ],
-  });
-  const portChecks = { probe: prober.probe, connection, intervalMs: poll.intervalMs, clock, isStable };
-  const tasks = pollTasks({
-    config,
-    nodes,
-    probe: withPassivePortChecks({ ...portChecks, ...echoWatch(nodes, config.topology) }),
-    stability,
-    clock,
-    observe,
-    observeUrgently: inbox.push,
+    wrapProbe: (probe, watchedNodes) =>
+      withPassivePortChecks({ ...portChecks, probe, ...echoWatch(watchedNodes, topology) }),
+    signalFeed: (node) => feeds.signalFeed(node),
+    takeLogs: (node) => feeds.takeLogs(node),
     isActionWaiting: () => (runner?.running().length ?? 0) > 0,
-    cluster,
-    pollNow: (ids) => poller.pollNow(ids),
-    onResponse: (node) => connections?.noteResponse(node),
     onNewUnits: (node) => feeds.onNewUnits(node),
   });
   const feeds: NodeFeeds = createNodeFeeds({
@@ -171,13 +150,6 @@ export const createSession = ({
     onReloaded: (node) => tasks.fire(node, 'reload'),
   });
   let unsubscribeTriggers = (): void => {};
-  const poller = createPoller({
-    tasks: tasks.all,
-    clock,
-    random,
-    stretch: () => store.getState().options.lag?.stretch ?? 1,
-    tickMs: tickMsFor(tasks.checkCount, poll.intervalMs),
-  });
 
   const collectEvents = (): void => {
     for (const { name } of inventory.nodes) tasks.fire(name, 'events');

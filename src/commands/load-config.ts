@@ -95,8 +95,8 @@ export const loadOrDiscoverConfig = async (
   const connections = logins ? logins.open(fileConfig) : openConnections(fileConfig, context);
   try {
     const { recallDiscovery } = await import('../discovery/last-result.ts');
-    const last = await recallDiscovery(fileConfig, context, { connections, signal: context.stopped }, 'any');
-    if (last !== undefined) return readConfig(context, last.discovered);
+    const last = recallDiscovery(fileConfig, context, { connections, signal: context.stopped }, 'any');
+    if (last !== undefined && (await last.isValid)) return readConfig(context, last.discovered);
     const { RETRY_MS, discoverQuickly } = await import('./discover/find-services.ts');
     let config = readConfig(context, await discoverQuickly(fileConfig, connections, context));
     const firstErrorText = noServicesText(connections);

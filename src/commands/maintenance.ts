@@ -3,7 +3,7 @@
 import { maintenanceIn } from '../act/audit/maintenance-windows.ts';
 import { openAudit } from '../act/audit-file/audit.ts';
 import { policyObjections } from '../act/run/policy.ts';
-import { pollOnce } from '../app/poll-once.ts';
+import { pollUntilSettled } from '../app/settle.ts';
 import { writeMaintenance } from '../app/write-maintenance.ts';
 import { saveClusterIdentity } from '../config/identity.ts';
 import type { Config } from '../config/types.ts';
@@ -41,7 +41,9 @@ type Context = CommandContext<typeof flags>;
 /** Polls the cluster once. Only the nodes know whether a unit has failed or was started again. */
 const pollCluster = async (config: Config, context: Context): Promise<Cluster> => {
   const connections = openConnections(config, context);
-  return pollOnce(config, connections, { ...context, onFault: () => {} }).finally(() => connections?.close());
+  return pollUntilSettled(config, connections, { ...context, onFault: () => {} }).finally(() =>
+    connections?.close(),
+  );
 };
 
 /** Expired maintenance is still listed for this long. */

@@ -1,35 +1,34 @@
 /**
  * Lets a single command skip discovery if the nodes have not changed since the last one. The result is saved with a
- * fingerprint of each node, which changes with a boot, a daemon-reload, each start, stop or reload of a service, each
- * listening TCP port and each edit of a web server's sites.
+ * fingerprint of each node, which changes with a boot, a daemon-reload, each start, stop or failure of a service,
+ * each listening TCP port, each new user unit and each edit of a web server's sites.
  */
 
 import { hash } from 'node:crypto';
-import { rmSync } from 'node:fs';
-import { join } from 'node:path';
 import { deserialize, serialize } from 'node:v8';
-import { type Environment, statePath } from '../config/paths.ts';
-import { ONLY_SELF_AND_ROOT, readSafeText, saveState } from '../config/safe-file.ts';
+import type { Environment } from '../config/paths.ts';
 import { readServiceHistory } from '../config/service-history.ts';
 import { allSoftware, knownSoftware } from '../config/topology/known-software.ts';
 import type { Config } from '../config/types.ts';
 import type { Clock } from '../lib/clock.ts';
-import { SHORT_BYTES, tryRead } from '../lib/try-read.ts';
+import { tryRead } from '../lib/try-read.ts';
 import { pick } from '../model/collections.ts';
 import { DOCKER_UNITS } from '../model/containers.ts';
 import { type InstanceId, instanceId, type NodeName } from '../model/inventory.ts';
-import { isJsonObject, parseJson } from '../model/json.ts';
+import { isJsonObject } from '../model/json.ts';
+import { isUserUnit } from '../model/topology/service-units.ts';
 import { type NodeShell, shellOn } from '../observe/collect/shell.ts';
-import { parseSocketTable } from '../observe/sockets/sockets.ts';
+import { type KnownConfigurations, knownConfigurations } from '../observe/servers/read-configuration.ts';
+import { readListeners } from '../observe/sockets/tables.ts';
 import type { SshPool } from '../observe/ssh/pool.ts';
 import { waitWhileAnswersCome } from '../observe/ssh/wait.ts';
-import { blocksIn } from '../observe/systemd/properties.ts';
 import { withContainers } from './containers.ts';
 import type { DiscoveryResult } from './discovery-result.ts';
 import type { FoundUnit } from './found-unit.ts';
-import { OPEN_PORTS, parseUserUnits, placeholderUnit, userUnitsLine } from './node-queries.ts';
+import { placeholderUnit } from './node-queries.ts';
 import { withConfigurations } from './server-configuration.ts';
 import { isSettled } from './settling.ts';
+import { openDiscoveryStore } from './store.ts';
 import type { DiscoveredTopology } from './to-topology.ts';
 
 declare const PLASMATOP_VERSION: string | undefined;
@@ -42,27 +41,33 @@ const MAX_AGE_MS = { 'health-only': 24 * 3_600_000, any: 300_000 };
 /** A node that answers this much later than the one before it may be lost, and must not delay discovery, ms. */
 const OTHER_NODES_MS = 1500;
 /** Raise this if `Saved` changes, because all builds between two releases have the same version. */
-const FORMAT = 2;
-const MAX_KIB = 16 * 1024;
+const FORMAT = 3;
 /** The timeout of a command, including the login. A node that is slower goes through discovery. */
 const TIMEOUT_MS = 5000;
 
-const FINGERPRINT_PARTS = {
+/** systemd keeps a link with the id of the present run for each unit that runs. Listing them costs PID 1 nothing. */
+const RUNNING_UNITS_FOLDER = '/run/systemd/units';
+const USER_UNIT_FOLDERS = [
+  '.config/systemd/user',
+  '.config/containers/systemd',
+  '/etc/containers/systemd/users',
+];
+
+export const FINGERPRINT_PARTS = {
   // systemd has this time of its last daemon-reload from version 250 on.
-  reload: [['systemctl', 'show', '-p', 'UnitsLoadTimestampMonotonic']],
-  // Without `--all`, the pattern matches only the units that run or have failed.
-  units: [['systemctl', 'show', '-p', 'Id,ActiveState,StateChangeTimestampMonotonic', '--', '*.service']],
-  ports: [OPEN_PORTS],
+  manager: [['systemctl', 'show', '-p', 'UnitsLoadTimestampMonotonic,NFailedUnits']],
+  files: [['find', RUNNING_UNITS_FOLDER, ...USER_UNIT_FOLDERS, '-printf', String.raw`%p %l\n`]],
 };
-/** The units that each login starts. */
-const LOGIN_UNIT = /^Id=user(?:-runtime-dir)?@/u;
+/** Each login starts `user@` and `user-runtime-dir@`. */
+const RUNNING_SERVICE = /\/invocation:(?!user(?:-runtime-dir)?@)\S+\.service /u;
 
 type SavedNode = {
   readonly name: NodeName;
   readonly state: string;
   /** The units that discovery looks into, and a digest of what it has found there. */
-  readonly servers: readonly Pick<FoundUnit, 'unit' | 'program' | 'load' | 'active'>[];
+  readonly servers: readonly Pick<FoundUnit, 'unit' | 'program' | 'load' | 'active' | 'readyUs'>[];
   readonly contents: string;
+  readonly configurations: KnownConfigurations;
 };
 
 type Saved = DiscoveredTopology & {
@@ -79,9 +84,6 @@ const toJson = (value: unknown): string =>
   JSON.stringify(value, (_, inner) => (inner instanceof Map || inner instanceof Set ? [...inner] : inner));
 
 const digestOf = (value: unknown): string => hash('sha256', toJson(value));
-
-const fileOf = (environment: Environment, clusterId = ''): string =>
-  join(statePath(environment, 'clusters'), `${clusterId}.last`);
 
 /** A digest of the saved data, and of everything on this host that discovery depends on. */
 const sealOf = (data: string, config: Config): string =>
@@ -104,15 +106,14 @@ const expectedInstances = (config: Config): ReadonlySet<InstanceId> =>
 
 const writeSaved = (config: Config, environment: Environment, saved: Saved): void => {
   const data = serialize(saved).toString('base64');
-  saveState(fileOf(environment, config.inventory.id), { seal: sealOf(data, config), data });
+  const store = openDiscoveryStore(environment, config.inventory.id);
+  store.save({ ...store.content, lastResult: { seal: sealOf(data, config), data } });
 };
 
 /** A matching seal shows that this version has written the data, which therefore needs no validation. */
 const readSaved = (config: Config, environment: Environment): Saved | undefined => {
-  // The checks may run commands, so no other account may be able to change the file.
-  const content = readSafeText(fileOf(environment, config.inventory.id), ONLY_SELF_AND_ROOT, MAX_KIB);
-  const json = 'text' in content ? parseJson(content.text) : undefined;
-  const { seal, data } = isJsonObject(json) ? json : {};
+  const { lastResult } = openDiscoveryStore(environment, config.inventory.id).content;
+  const { seal, data } = isJsonObject(lastResult) ? lastResult : {};
   if (typeof data !== 'string' || seal !== sealOf(data, config)) return undefined;
   const saved = tryRead((): Saved => deserialize(Buffer.from(data, 'base64')));
   return saved.ok ? saved.value : undefined;
@@ -124,21 +125,19 @@ const shellOf = ({ connections, signal }: Nodes, node: NodeName): NodeShell | un
 };
 
 /** A digest of a node's units and ports. Undefined if the node does not answer, or if it could miss a change. */
-const readState = async (nodes: Nodes, node: NodeName): Promise<string | undefined> => {
-  const shell = shellOf(nodes, node);
+const readState = async (shell: NodeShell | undefined): Promise<string | undefined> => {
   if (shell === undefined) return undefined;
-  const [{ status, parts }, userUnits] = await Promise.all([
+  const [{ status, parts }, listeners] = await Promise.all([
     shell.parts(FINGERPRINT_PARTS),
-    shell.run(userUnitsLine),
+    readListeners(shell),
   ]);
-  if (status !== 'complete' || !parts.reload.join().includes('=') || parts.units.length === 0)
+  const services = parts.files.filter((line) => RUNNING_SERVICE.test(line));
+  const hasReloadTime = parts.manager.some((line) => line.startsWith('UnitsLoadTimestampMonotonic='));
+  if (status !== 'complete' || !hasReloadTime || services.length === 0 || listeners === undefined)
     return undefined;
-  if (!userUnits.ok || userUnits.truncated) return undefined;
-  const parsed = tryRead(() => parseUserUnits(userUnits.stdout), userUnits.stdout.length > SHORT_BYTES);
-  if (!parsed.ok || parsed.value.length > 0) return undefined;
-  const units = blocksIn(parts.units).filter((block) => !block.some((line) => LOGIN_UNIT.test(line)));
-  const ports = parseSocketTable(parts.ports).map(({ local }) => toJson(local));
-  return digestOf([parts.reload, units.map(String).toSorted(), ports.toSorted()]);
+  const userFiles = parts.files.filter((line) => !line.startsWith(RUNNING_UNITS_FOLDER));
+  const ports = listeners.tcp.map(({ address, port }) => `${address} ${port}`);
+  return digestOf([...parts.manager, ...services, ...userFiles, ...ports].toSorted());
 };
 
 /** Whether discovery reads more of the unit than systemd knows: its sites, or its containers. */
@@ -151,12 +150,13 @@ const contentsOf = (servers: readonly FoundUnit[]): string =>
 const isNodeUnchanged = async (nodes: Nodes, saved: SavedNode): Promise<boolean> => {
   const shell = shellOf(nodes, saved.name);
   if (shell === undefined) return false;
+  for (const [key, reading] of saved.configurations) knownConfigurations(shell).set(key, reading);
   const servers = saved.servers.flatMap((server) => {
     const placeholder = placeholderUnit(server.unit, '');
     return placeholder ? { ...placeholder, ...server } : [];
   });
   const [state, currentServers] = await Promise.all([
-    readState(nodes, saved.name),
+    readState(shell),
     withContainers(shell, servers).then((units) => withConfigurations(shell, units)),
   ]);
   return state === saved.state && contentsOf(currentServers) === saved.contents;
@@ -175,45 +175,56 @@ const areNodesUnchanged = async (
   return (await waitWhileAnswersCome(results, OTHER_NODES_MS, signal, clock)) && !signal.aborted;
 };
 
-/** `isRecent`: the result is recent enough to explain a fault. */
-type RecalledDiscovery = { readonly discovered: DiscoveredTopology; readonly isRecent: boolean };
+export type RecalledDiscovery = {
+  readonly discovered: DiscoveredTopology;
+  /** The result is recent enough to explain a fault. */
+  readonly isRecent: boolean;
+  /** Resolves with whether the nodes are unchanged. The result is valid only then. Never rejects. */
+  readonly isValid: Promise<boolean>;
+};
 
 /**
- * Resolves with the result of the last discovery. Undefined if it is missing, invalid or too old for its `use`, if the
- * settings or the nodes have changed since, or if a service was retired. Never rejects.
+ * Returns the result of the last discovery, and begins to compare the nodes with it. Undefined if it is missing, invalid
+ * or too old for its `use`, if the settings have changed since, or if a service was retired.
  */
-export const recallDiscovery = async (
+export const recallDiscovery = (
   config: Config,
   context: Context,
   nodes: Nodes,
   use: keyof typeof MAX_AGE_MS,
-): Promise<RecalledDiscovery | undefined> => {
+): RecalledDiscovery | undefined => {
   const saved = readSaved(config, context);
   const ageMs = context.clock.now() - (saved?.savedMs ?? 0);
   if (saved === undefined || ageMs < 0 || ageMs > MAX_AGE_MS[use]) return undefined;
   if (!saved.expected.isSubsetOf(expectedInstances(config))) return undefined;
-  if (!(await areNodesUnchanged(nodes, saved.fingerprints, context.clock))) return undefined;
-  return { discovered: pick(saved, 'topology', 'nodes'), isRecent: ageMs <= MAX_AGE_MS.any };
+  return {
+    discovered: pick(saved, 'topology', 'nodes'),
+    isRecent: ageMs <= MAX_AGE_MS.any,
+    isValid: areNodesUnchanged(nodes, saved.fingerprints, context.clock),
+  };
 };
 
 /** Begins to take the fingerprints, which must not be newer than what discovery reads. */
 export const prepareToSave = (config: Config, context: Context, nodes: Nodes) => {
   const states = new Map(
-    config.inventory.nodes.map(({ name }) => [name, readState(nodes, name).catch(() => undefined)]),
+    config.inventory.nodes.map(({ name }) => [name, readState(shellOf(nodes, name)).catch(() => undefined)]),
   );
   /** Undefined if the cluster has a fault, or has containers or user units, which change without a trace in systemd. */
   const fingerprintsOf = async (result: DiscoveryResult): Promise<readonly SavedNode[] | undefined> => {
     const mayChangeUnseen = result.nodes.some(
-      ({ units, hidesSockets }) => hidesSockets || units.some(({ isUsableDocker }) => isUsableDocker),
+      ({ units, hidesSockets }) =>
+        hidesSockets || units.some(({ unit, isUsableDocker }) => isUsableDocker || isUserUnit(unit)),
     );
     if (!isSettled(result) || mayChangeUnseen || result.nodes.length < states.size) return undefined;
     const fingerprints: SavedNode[] = [];
     for (const { node: name, units } of result.nodes) {
       const state = await states.get(name);
-      if (state === undefined) return undefined;
+      const shell = shellOf(nodes, name);
+      if (state === undefined || shell === undefined) return undefined;
       const servers = units.filter(hasContents);
-      const names = servers.map((server) => pick(server, 'unit', 'program', 'load', 'active'));
-      fingerprints.push({ name, state, servers: names, contents: contentsOf(servers) });
+      const names = servers.map((server) => pick(server, 'unit', 'program', 'load', 'active', 'readyUs'));
+      const configurations = knownConfigurations(shell);
+      fingerprints.push({ name, state, servers: names, contents: contentsOf(servers), configurations });
     }
     return fingerprints;
   };
@@ -227,7 +238,3 @@ export const prepareToSave = (config: Config, context: Context, nodes: Nodes) =>
     },
   };
 };
-
-/** Removes the saved result, because a later discovery may have seen more. Never throws. */
-export const forgetLastDiscovery = (environment: Environment, clusterId?: string): void =>
-  void tryRead(() => rmSync(fileOf(environment, clusterId), { force: true }));

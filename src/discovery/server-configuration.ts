@@ -3,7 +3,7 @@
 import { knownSoftware } from '../config/topology/known-software.ts';
 import { HOST_NAME } from '../config/topology/names.ts';
 import { isContainer } from '../model/containers.ts';
-import { isLoaded } from '../model/unit-state.ts';
+import { isLoaded, isRunning } from '../model/unit-state.ts';
 import type { NodeShell } from '../observe/collect/shell.ts';
 import { readConfiguration } from '../observe/servers/read-configuration.ts';
 import type { DraftService } from './draft.ts';
@@ -21,7 +21,9 @@ const withConfiguration = async (shell: NodeShell, unit: FoundUnit): Promise<Fou
     isLoaded(unit) && !isContainer(unit.unit)
       ? knownSoftware(unit.unit, unit.program)?.configuration
       : undefined;
-  const configuration = syntax && (await readConfiguration(shell, syntax, unit.unit)).configuration;
+  const startedMs = isRunning(unit) && unit.readyUs ? unit.readyUs / 1000 : undefined;
+  const configuration =
+    syntax && (await readConfiguration(shell, syntax, unit.unit, { startedMs })).configuration;
   if (configuration === undefined) return unit;
   const { upstreams, problems, listeners, upstreamGroups } = configuration;
   const sites = configuration.sites.map((site) => ({ ...site, names: site.names.filter(isSiteName) }));

@@ -441,6 +441,9 @@ type SystemState = Pick<NodeUnits, 'systemState'>;
 export const isSystemBooting = ({ systemState }: SystemState): boolean =>
   systemState === 'initializing' || systemState === 'starting';
 
+/** The boot is over, and no unit has failed. */
+export const isSystemFaultless = ({ systemState }: SystemState): boolean => systemState === 'running';
+
 /** The boot is over, and the node is neither in rescue mode nor shutting down. */
 export const isSystemUp = ({ systemState }: SystemState): boolean =>
   systemState === 'running' || systemState === 'degraded';

@@ -5,7 +5,7 @@
 import { expect, it } from 'vitest';
 import { plannedSteps } from '../../src/act/plan/steps.ts';
 import { createApp } from '../../src/app/app.ts';
-import { pollOnce } from '../../src/app/poll-once.ts';
+import { pollUntilSettled } from '../../src/app/settle.ts';
 import { statusJson } from '../../src/commands/status/json.ts';
 import { loadConfig } from '../../src/config/load.ts';
 import { scenarios } from '../../src/demo/sim/scenarios.ts';
@@ -57,7 +57,7 @@ const createObservers = ({ clock, network, directory }: Simulation) => {
     const pool = network.createSshPool({ ...runtime, nodes, ssh: config.ssh, onState: () => {} });
     const stopped = new AbortController().signal;
     const cluster = await clock.resolve(
-      pollOnce(config, pool, { ...runtime, stopped, onFault: expect.fail }),
+      pollUntilSettled(config, pool, { ...runtime, stopped, onFault: expect.fail }),
     );
     await pool.close();
     return cluster;

@@ -168,9 +168,9 @@ it('reports missing journal permission when the account can read only its own en
   cluster.fakeSsh.intercept = ({ line }) => {
     if (line.startsWith('sudo -n journalctl'))
       return { out: '', err: 'bash: line 1: sudo: command not found', code: 127 };
-    return line.includes('--lines=0') && line.startsWith('journalctl')
-      ? { out: '', err, code: 0 }
-      : undefined;
+    if (!line.startsWith('journalctl')) return undefined;
+    // journalctl prints its hint only with text output. The account has no entries of its own.
+    return { out: '', err: line.includes('--lines=0') ? err : '', code: 0 };
   };
   expect((await cluster.run('logs', 'iam')).stderr).toContain('no permission to read the journal');
   const screen = await cluster.open();

@@ -15,7 +15,7 @@ import type { Config } from '../../config/types.ts';
 import { discover, hasUnits } from '../../discovery/discover.ts';
 import type { DiscoveryResult } from '../../discovery/discovery-result.ts';
 import type { DiscoverOptions } from '../../discovery/discovery-state.ts';
-import { forgetLastDiscovery, prepareToSave } from '../../discovery/last-result.ts';
+import { prepareToSave } from '../../discovery/last-result.ts';
 import { syncDiscoveryMemory } from '../../discovery/memory-file.ts';
 import { skipRejected } from '../../discovery/rejections.ts';
 import { isSettled } from '../../discovery/settling.ts';
@@ -119,7 +119,6 @@ const mergeWithEarlierRuns = (
   context: CommandContext,
 ): DiscoveryResult => {
   saveClusterIdentity(config);
-  forgetLastDiscovery(context, config.inventory.id);
   const runs = new Map(readServiceHistory(config).map(({ name, lastRuns }) => [name, lastRuns]));
   const ignoredUnits = unitSet(config.ignoredUnits);
   const wasRunning: DiscoveryResult['wasRunning'] = ({ name, unit }, node) =>

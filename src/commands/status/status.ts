@@ -1,7 +1,8 @@
 /** `plasmatop status [--json]`: polls everything once, and reports the state as text and as exit code. */
 
-import { type PollOnceOptions, pollOnce } from '../../app/poll-once.ts';
+import { pollUntilSettled, type SettleOptions } from '../../app/settle.ts';
 import type { Config } from '../../config/types.ts';
+import type { RecalledDiscovery } from '../../discovery/last-result.ts';
 import type { DiscoveredTopology } from '../../discovery/to-topology.ts';
 import { localZone } from '../../lib/clock.ts';
 import type { Cluster } from '../../model/cluster.ts';
@@ -14,7 +15,7 @@ import { statusJson } from './json.ts';
 import { selectInstances, selectionText, serviceArguments } from './services.ts';
 import { statusText, VERDICT_EXITS } from './text.ts';
 
-type Poll = (config: Config, options?: Partial<PollOnceOptions>) => Promise<Cluster>;
+type Poll = (config: Config, options?: Partial<SettleOptions>) => Promise<Cluster>;
 
 /** Polls these services. Gives up at the first problem, and then resolves with undefined. */
 const pollIfHealthy = async (
@@ -31,6 +32,24 @@ const pollIfHealthy = async (
 };
 
 /**
+ * Polls the services of the last discovery while the nodes are compared with it, so that both share their round trips.
+ * Resolves with undefined if a node has changed, or if a problem needs a newer discovery.
+ */
+const pollKnownServices = async (
+  { discovered, isRecent, isValid }: RecalledDiscovery,
+  context: CommandContext,
+  poll: Poll,
+): Promise<Cluster | undefined> => {
+  const change = new AbortController();
+  void isValid.then((isUnchanged) => isUnchanged || change.abort());
+  const stopped = AbortSignal.any([context.stopped, change.signal]);
+  const cluster = await (isRecent
+    ? poll(readConfig(context, discovered), { stopped })
+    : pollIfHealthy(discovered, { ...context, stopped }, poll));
+  return (await isValid) ? cluster : undefined;
+};
+
+/**
  * Discovers and polls nodes that have no topology. Dependencies take longest to discover and matter only during a
  * fault, so an early poll runs without them, or with those of an old run. Its result is used only if the cluster is
  * healthy. A recent result needs no early poll.
@@ -42,13 +61,8 @@ const discoverAndPoll = async (
   poll: Poll,
 ): Promise<Cluster> => {
   const { recallDiscovery } = await import('../../discovery/last-result.ts');
-  const [known] = await Promise.all([
-    recallDiscovery(fileConfig, context, { connections, signal: context.stopped }, 'health-only'),
-    // The checks load while ssh logs in.
-    import('../../observe/checks/prober.ts'),
-  ]);
-  if (known?.isRecent) return poll(readConfig(context, known.discovered));
-  const knownCluster = known && (await pollIfHealthy(known.discovered, context, poll));
+  const known = recallDiscovery(fileConfig, context, { connections, signal: context.stopped }, 'health-only');
+  const knownCluster = known && (await pollKnownServices(known, context, poll));
   if (knownCluster) return knownCluster;
   const { discoverQuickly } = await import('../discover/find-services.ts');
   let earlyPoll: Promise<Cluster | undefined> | undefined;
@@ -58,7 +72,13 @@ const discoverAndPoll = async (
     return (await earlyPoll) !== undefined;
   };
   // With known services, the early poll has already found a problem.
-  const discovered = await discoverQuickly(fileConfig, connections, context, known ? undefined : isHealthy);
+  const hasProblem = await known?.isValid;
+  const discovered = await discoverQuickly(
+    fileConfig,
+    connections,
+    context,
+    hasProblem ? undefined : isHealthy,
+  );
   return (await earlyPoll) ?? poll(readConfig(context, discovered));
 };
 
@@ -114,8 +134,8 @@ export const command = defineCommand({
     const connections = openConnections(fileConfig, context);
     try {
       const onFault = (fault: string) => context.stderr.write(`plasmatop: ${fault}\n`);
-      const poll = (config: Config, options?: Partial<PollOnceOptions>) =>
-        pollOnce(config, connections, { ...context, onFault, ...options });
+      const poll = (config: Config, options?: Partial<SettleOptions>) =>
+        pollUntilSettled(config, connections, { ...context, onFault, ...options });
       // The rest of the program loads while ssh logs in.
       void connections?.preflight({ interactive: false, write: () => {}, signal: context.stopped });
       const cluster = fileConfig.needsDiscovery

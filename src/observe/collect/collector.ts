@@ -156,7 +156,7 @@ export type Collector<Name extends string = string, State = unknown, Result = un
   readonly maxWaitMs?: number;
   /** The name of a collector that reports data which this one reads. It runs before this one's first result is used. */
   readonly suppliesCollector?: string;
-  /** What it reads depends on the logs that other collectors read, so a one-shot command runs it last. */
+  /** What it reads depends on the logs that other collectors read, so a one-shot command repeats it after them. */
   readonly needsLogs?: true;
   /** The result differs every time, so it need not be drawn before the next tick of the clock. */
   isRoutine?(result: Collected): boolean;

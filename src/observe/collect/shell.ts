@@ -1,4 +1,9 @@
-/** Runs commands that read from a node, so that their callers need not pass on the connection, deadline and signal. */
+/**
+ * Runs commands that read from a node, so that their callers need not pass on the connection, deadline and signal. A
+ * table is the output of a command that several readers need, such as the list of sockets. The readers of one round
+ * share one answer.
+ */
+
 import { remoteCommand } from '../../model/text/shell-quote.ts';
 import type { RunOptions, RunResult, SshConnection } from '../ssh/types.ts';
 import { type BlindSpotReason, blindSpotsInResult } from './blind-spots.ts';
@@ -6,8 +11,36 @@ import { type Command, type Lines, linesOf, type Parts, parseParts, partsLine } 
 
 const TIMEOUT_MS = 8000;
 
-export type ShellOptions = Partial<RunOptions>;
+/** The readers that ask for a table within this time, or before its answer has come, belong to one round, ms. */
+const ROUND_MS = 250;
+
+export type ShellOptions = Partial<RunOptions> & { readonly isTable?: boolean };
 export type NodeShell = ReturnType<typeof shellOn>;
+
+/** The options of a table's command. All its readers must use the same limits. */
+export const TABLE = {
+  isTable: true,
+  isShared: true,
+  timeoutMs: TIMEOUT_MS,
+  maxBytes: 2 * 1024 ** 2,
+} as const;
+
+/** The answers of the present round on each connection, by their shell lines. */
+const tableAnswers = new WeakMap<object, Map<string, Promise<RunResult>>>();
+
+const oncePerRound = async (key: object, line: string, send: () => Promise<RunResult>) => {
+  const answers = tableAnswers.get(key) ?? new Map<string, Promise<RunResult>>();
+  const earlierAnswer = answers.get(line);
+  if (earlierAnswer !== undefined) {
+    const result = await earlierAnswer;
+    // Only the reader that has sent the command wanted to cancel it.
+    return result.ok || result.failure.kind !== 'cancelled' ? result : send();
+  }
+  const answer = send();
+  tableAnswers.set(key, answers.set(line, answer));
+  setTimeout(() => void answer.then(() => answers.delete(line)), ROUND_MS).unref();
+  return answer;
+};
 
 /**
  * Binds `connection` to the `defaults` of its commands; the timeout is 8 s unless they give another. `onBlindSpots` is
@@ -20,14 +53,18 @@ export const shellOn = (
 ) => {
   /** Runs a command, whose arguments are quoted here, or a shell line that is already quoted. */
   const run = async (command: Command | string, options?: ShellOptions): Promise<RunResult> => {
-    const limits = { timeoutMs: TIMEOUT_MS, ...defaults, ...options };
+    const { isTable, ...limits } = { timeoutMs: TIMEOUT_MS, ...defaults, ...options };
     const isLine = typeof command === 'string';
-    const result = await (isLine ? connection.runLine(command, limits) : connection.run(command, limits));
-    onBlindSpots?.(blindSpotsInResult(isLine ? command : remoteCommand(command), result));
+    const line = isLine ? command : remoteCommand(command);
+    const send = () => (isLine ? connection.runLine(command, limits) : connection.run(command, limits));
+    const result = await (isTable ? oncePerRound(connection.state, line, send) : send());
+    onBlindSpots?.(blindSpotsInResult(line, result));
     return result;
   };
   return {
     run,
+    /** The key for what is remembered of a connection. All its wrappers share this function. */
+    key: connection.state as object,
     state: () => connection.state(),
     signal: defaults.signal ?? new AbortController().signal,
     /** Resolves with the unsanitised output; with undefined unless the command succeeded and its output is whole. */

@@ -9,6 +9,9 @@
 #   { NAME ARGUMENT...    the beginning of a block
 #   }                     the end of a block
 #   ! KIND PATH           a problem with one file
+#   stamp STAT            a file or folder on which the output depends, as "stat" printed it before it was read
+#
+# There are no stamps if they could miss a change, or if there are too many.
 
 # Returns the text as a further field of a record.
 function field(text) {
@@ -25,6 +28,7 @@ function fields(from, pattern,   text) {
 function problem(kind, path) {
   if (!((kind, path) in reported)) print "!" field(kind) field(path);
   reported[kind, path] = 1;
+  mayMissChange = 1;
 }
 
 function shellQuote(text,   part, parts, at) {
@@ -73,8 +77,19 @@ function splitWords(text,   quote) {
   }
 }
 
+# Keeps a line of stat, and notes in "isLarge" a file of more than 8 MiB. The times are whole seconds, so a file that has
+# only just changed could change again unnoticed.
+function takeStamp(entry, isLarge,   value, path) {
+  split(entry, value, ",");
+  path = entry; sub(/^[0-9]+,[0-9]+,[0-9]+,/, "", path);
+  if (value[2] + 0 > 8388608) isLarge[path] = 1;
+  if (value[1] + 0 >= startSeconds - 1 || ++stampCount > 200) mayMissChange = 1;
+  else stamps[entry] = 1;
+}
+
 # Returns one line "KIND PATH" for each file that matches the pattern. The shell classifies the files first, because awk
-# would hang on a named pipe, and some versions exit when they read a folder.
+# would hang on a named pipe, and some versions exit when they read a folder. The nearest folder is stamped where a
+# new file could match the pattern.
 function list(pattern,   command, entry, isLarge, hasKinds, file, files, at, text) {
   if (pattern in listed) return listed[pattern];
   command = "exec 2>/dev/null; IFS=; p=" shellQuote(pattern) ";"
@@ -91,14 +106,17 @@ function list(pattern,   command, entry, isLarge, hasKinds, file, files, at, tex
     "   fi;"
     "   case $f in *[[:cntrl:]]*) k=name; f=$(printf %s \"$f\" | tr '\\001-\\037' '?');; esac;"
     "   printf '%s %s\\n' $k \"$f\";"
-    " done; echo /; exec find -L $p -prune -type f -size +16384";
+    " done; echo /;"
+    " d=${p%/*}; while [ -n \"$d\" ] && [ ! -e \"$d\" ]; do d=${d%/*}; done; d=${d:-/}; if [ -e \"$p\" ]; then d=; fi;"
+    " exec stat -L -c %Z,%s,%i,%n -- $p $d";
+  if (pattern ~ /[*?[].*\//) mayMissChange = 1;
   while ((command | getline entry) > 0) {
-    if (hasKinds) isLarge[entry] = 1;
+    if (hasKinds) takeStamp(entry, isLarge);
     else if (entry == "/") hasKinds = 1;
     else file[++files] = entry;
   }
   close(command);
-  for (at = 1; at <= files; at++) text = text (substr(file[at], 6) in isLarge ? "large " substr(file[at], 6) : file[at]) "\n";
+  for (at = 1; at <= files; at++) text = text (file[at] ~ /^file / && substr(file[at], 6) in isLarge ? "large " substr(file[at], 6) : file[at]) "\n";
   listed[pattern] = text;
   return text;
 }
@@ -216,8 +234,13 @@ function setting(text, name, otherwise) {
 
 BEGIN {
   print "\nplasmatop:configuration";
+  # srand() takes the time as its seed, and returns the seed before it.
+  srand(); startSeconds = srand();
   start();
   exit;
 }
 
-END { print "plasmatop:end"; }
+END {
+  if (!mayMissChange) for (stamp in stamps) print "stamp" field(stamp);
+  print "plasmatop:end";
+}

@@ -8,7 +8,6 @@
 #            v: pass on every line, for a viewer, and count nothing
 #   table    all layouts, separated by "+"; logs/access/layout.ts describes their steps
 #   layouts  the numbers of the layouts to try on each line, separated by ":"
-#   zone     the offset from UTC for times without one, such as +0100
 #   console  the address from which plasmatop has logged in
 #
 # Output:
@@ -147,6 +146,12 @@ function fits(layout,  step) {
   return (target ~ /^\\?\// || target == "" && method ~ /^(GET|POST|PUT|HEAD|DELETE|PATCH)$/);
 }
 
+# Returns the node's offset from UTC, such as +0100. Most logs have their own, and need no process for this.
+function localZone() {
+  if (zone == "") "exec date +%z" | getline zone;
+  return zone;
+}
+
 function zoneSeconds(text) {
   sub(/:/, "", text);
   return (substr(text, 1, 1) == "-" ? -60 : 60) * (substr(text, 2, 2) * 60 + substr(text, 4, 2));
@@ -175,7 +180,7 @@ function parseTime(text,  part, seconds) {
   } else return match(text, /^ ?[12][0-9][0-9][0-9][0-9][0-9][0-9][0-9][0-9][0-9]/) ? substr(text, RLENGTH - 9, 10) + 0 : 0;
   text = substr(text, RSTART + RLENGTH);
   sub(/^[.,][0-9]+/, "", text); sub(/^ /, "", text);
-  return seconds - (text ~ /^(Z|UTC|GMT)/ ? 0 : zoneSeconds(text ~ /^[-+][0-9][0-9]/ ? text : zone));
+  return seconds - (text ~ /^(Z|UTC|GMT)/ ? 0 : zoneSeconds(text ~ /^[-+][0-9][0-9]/ ? text : localZone()));
 }
 
 # When the line was written. Lines are written in order, so one that is dated by the start of a slow request is not

@@ -93,20 +93,22 @@ const VAR_LOG_DEPTH = 3;
 /** The maximum number of starting points in one `find` command. */
 const STARTS_MAX = 100;
 
-/**
- * The commands that search for log settings, accounts and rotated paths. A line that names an account may also hold its
- * password, so only lines with nothing but the name are matched.
- */
+/** These match whole lines. A line that names an account may also hold its password, so it must have nothing else. */
+const HINT_PATTERNS = [
+  ...LOG_SETTINGS.split('|').map((key) => String.raw`.*\b${key}\b.*`),
+  String.raw`\s*user\W*\w*-*\w*\W*`,
+];
+
+/** The commands that search for log settings, accounts and rotated paths. */
 export const hintCommands = (folders: readonly string[]) => [
   withKillTimeout(
     2,
     'grep',
-    '-rsIiw',
-    ...LOG_SETTINGS.split('|').flatMap((key) => ['-e', key]),
+    '-rsIix',
+    ...HINT_PATTERNS.flatMap((pattern) => ['-e', pattern]),
     '--',
     ...folders,
   ),
-  withKillTimeout(2, 'grep', '-rsIix', '-e', String.raw`\s*user\W*\w*-*\w*\W*`, '--', ...folders),
   ['grep', '-rs', '/', '/etc/logrotate.d'],
 ];
 
@@ -359,7 +361,7 @@ export const listLogFiles = async (
   if (hasNewUnits) Object.assign(cache, { units: units.join(), hints: undefined, servers: undefined });
   [cache.hints, cache.servers] = await Promise.all([
     cache.hints ?? readHints(shell, owners),
-    cache.servers ?? readServers(shell, units, { mayReuse: hasNewUnits }),
+    cache.servers ?? readServers(shell, units, hasNewUnits),
   ]);
   const { hints = [], servers = new Map() } = cache;
   const expectedLogs = namedLogs(owners, servers);

@@ -72,15 +72,15 @@ const CONTAINER_LINES = 3000;
  * script by its hash.
  */
 export const READ_SCRIPT = asOneLine(`
-  table=$1 zone=$(date +%z); shift;
+  table=$1; shift;
   while [ $# -ge 6 ]; do
     echo ${marker('range')};
     case $1 in
-      /*) dd "if=$1" iflag=skip_bytes,count_bytes "skip=$2" "count=$4" bs=65536 status=none ;;
+      /*) exec dd "if=$1" iflag=skip_bytes,count_bytes "skip=$2" "count=$4" bs=65536 status=none ;;
       docker/*) ${DOCKER_RUNS} && ${DOCKER} logs -t "--since=$2" "--until=$3" --tail=${CONTAINER_LINES} -- "\${1#*/}" 2>&1 |
         sed 's/ / - -: /' | tail -c "$4" ;;
       *) journalctl -q -r -o short-unix -u "$1" --since "@$2" --until "@$3" | head -c "$4" ;;
-    esac | LC_ALL=C awk -v "limit=$4" -v "flags=$5" -v "table=$table" -v "layouts=$6" -v "zone=$zone"
+    esac | LC_ALL=C awk -v "limit=$4" -v "flags=$5" -v "table=$table" -v "layouts=$6"
       -v "console=\${SSH_CLIENT%% *}" '${awkPrograms()['count-requests']}';
     shift 6;
   done`);

@@ -2,10 +2,12 @@
  * Collects a node's disks, memory, load, clock and failed units. A `df` on a dead mount may hang for good, so the
  * collector looks for such processes first, and does not start their commands again.
  */
+
 import { isEmptyHostReading } from '../../facts/host-samples.ts';
 import { pause } from '../../lib/pause.ts';
 import type { HostFacts } from '../../model/host.ts';
 import { dataFolders } from '../../model/topology/graph.ts';
+import { isSystemFaultless } from '../../model/unit-state.ts';
 import { type CollectorRun, defineCollector } from '../collect/collector.ts';
 import type { NodeShell } from '../collect/shell.ts';
 import { hasNoSignalSince } from '../systemd/signal-feed.ts';
@@ -36,6 +38,9 @@ export const HANG_SURVEY_PARTS = {
   mounts: [['cat', '/proc/self/mountinfo']],
 };
 
+/** Lists the names of all processes, also with busybox. That costs a fraction of the survey. */
+export const PROGRAM_NAMES_COMMAND = ['ps', '-A', '-o', 'comm='];
+
 /** The output of `HANG_SURVEY_PARTS`. Each process is a line with its pid and its command line. */
 type Survey = { readonly processes: readonly string[]; readonly mounts: readonly string[] };
 const NOTHING_HANGS: Survey = { processes: [], mounts: [] };
@@ -60,18 +65,28 @@ const findHanging = async (shell: NodeShell, previous: Survey): Promise<Survey |
   );
 };
 
+/** Whether an earlier console may have left a disk command behind. */
+const mayRunDiskCommand = async (shell: NodeShell): Promise<boolean> => {
+  const names = await shell.lines(PROGRAM_NAMES_COMMAND);
+  return !names?.includes('ps') || names.includes('df') || names.includes('stat');
+};
+
 type State = {
   isBusybox: boolean;
   hanging: HangingCommands;
   survey: Survey;
-  /** No command hung in the last round. False at first, because an earlier console may have left a process behind. */
-  wasClean: boolean;
+  /** No command hung in the last round; undefined before the first. */
+  wasClean?: boolean;
   /** systemd's last list of failed units, and when it was asked for, monotonic ms. */
   failed?: { readonly units: HostFacts['failedUnits']; readonly queriedMs: number };
 };
 
 /** Runs the host command once. Unless `isComplete`, another round is needed. Undefined if ssh fails. */
-const readRound = async ({ shell, node, topology, clock, signalFeed }: CollectorRun, state: State) => {
+const readRound = async (
+  { shell, node, topology, clock, signalFeed, snapshot }: CollectorRun,
+  state: State,
+) => {
+  state.wasClean ??= !(await mayRunDiskCommand(shell));
   const latestSurvey = state.wasClean ? NOTHING_HANGS : await findHanging(shell, state.survey);
   if (latestSurvey === undefined) return undefined;
   state.survey = latestSurvey;
@@ -84,7 +99,11 @@ const readRound = async ({ shell, node, topology, clock, signalFeed }: Collector
     folders: dataFolders(topology, node),
     nowMs: queriedMs,
   });
-  const listsFailedUnits = !hasNoSignalSince(signalFeed?.(), state.failed?.queriedMs ?? -Infinity);
+  // The first failure changes the state of the system, which runs this collector again.
+  const hasNoFailedUnit = snapshot !== undefined && isSystemFaultless(snapshot);
+  if (hasNoFailedUnit) state.failed = { units: [], queriedMs: -Infinity };
+  const listsFailedUnits =
+    !hasNoFailedUnit && !hasNoSignalSince(signalFeed?.(), state.failed?.queriedMs ?? -Infinity);
   const timeoutMs = TIMEOUT_MS + plan.toRun.length * HANG_MS;
   const result = await shell.run(hostCommand(plan.toRun, listsFailedUnits), { timeoutMs });
   if (!result.ok) return undefined;
@@ -122,7 +141,7 @@ export const hostCollector = defineCollector({
   // A hanging mount has already taken several timeouts to find.
   isRoutine: (result) => result.kind === 'host' && !result.host.hangingPaths,
   limits: { timeoutMs: TIMEOUT_MS, isShared: true },
-  newState: (): State => ({ isBusybox: false, hanging: new Map(), survey: NOTHING_HANGS, wasClean: false }),
+  newState: (): State => ({ isBusybox: false, hanging: new Map(), survey: NOTHING_HANGS }),
   read: async (run, state) => {
     let host: HostFacts | undefined;
     for (let round = 0; round < MAX_ROUNDS; round += 1) {

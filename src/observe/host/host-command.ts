@@ -55,17 +55,14 @@ const FAILED_UNITS: readonly Command[] = [
 
 const NOW = ['date', '+%s.%N'] as const;
 
-/** Prints the time around each command to show which ones hang, because a command filter does not allow exit codes. */
-const diskCommands = (commands: readonly DiskCommand[]): readonly Command[] => [
-  ...commands.flatMap(({ part, argv }) => [
-    ['echo', marker('time')],
-    NOW,
+/** Prints the time after each command to show which ones hang, because a command filter does not allow exit codes. */
+const diskCommands = (commands: readonly DiskCommand[]): readonly Command[] =>
+  commands.flatMap(({ part, argv }) => [
     ['echo', marker(part)],
     withHangTimeout(...argv),
-  ]),
-  ['echo', marker('time')],
-  NOW,
-];
+    ['echo', marker('time')],
+    NOW,
+  ]);
 
 /**
  * Builds the shell line of the host collector. Each part may be missing on a node. `listsFailedUnits` adds the list of
@@ -325,11 +322,11 @@ export const timedOutDiskCommands = (
   commands: readonly DiskCommand[],
 ): readonly DiskCommand[] => {
   const parts = splitAtMarkers(stdout, PARTS);
-  const firstTimeIndex = parts.findIndex(({ name }) => name === 'time');
+  const beginIndex = parts.findIndex(({ name }) => name === 'begin');
   const secondsAt = (partIndex: number): number => Number.parseInt(parts[partIndex]?.lines[0] ?? '', 10);
   return commands.filter((_, index) => {
-    // Each command has two parts: the time of its start, and its output.
-    const partIndex = firstTimeIndex + 2 * index;
+    // The output of each command stands between two parts that begin with the time.
+    const partIndex = beginIndex + 2 * index;
     return (
       parts[partIndex + 1]?.lines.length === 0 && secondsAt(partIndex + 2) - secondsAt(partIndex) >= HANG_S
     );

@@ -61,8 +61,8 @@ export const runJournalctl = async (
 ): Promise<JournalResult> => {
   const { sudo, explain = problemOfJournalctl, ...limits } = options;
   const result = await shell.run(command, limits);
-  const problem = explain(result) ?? (await detectSilentRefusal(shell, command));
   const records = parseRecords((result.ok ? result.stdout : result.partialStdout) ?? '');
+  const problem = explain(result) ?? (await detectSilentRefusal(shell, command, records));
   const fallback = problem && fallbackOf(command, problem, sudo);
   if (fallback === undefined) return { records, problem, result, usedSudo: command.includes('sudo') };
   const fallbackResult = await runJournalctl(shell, fallback, options);

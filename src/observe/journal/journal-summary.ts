@@ -71,15 +71,10 @@ export const parseSummary = (lines: Lines) => {
   };
 };
 
-const summarise = async (
-  { shell, isOnce }: CollectorRun,
-  sinceMs: number,
-  units: readonly UnitName[] = [],
-) => {
+const summarise = async ({ shell }: CollectorRun, sinceMs: number, units: readonly UnitName[] = []) => {
   const lines = await shell.lines(
     scriptCommand(SUMMARY_SCRIPT, [(sinceMs / 1000).toFixed(3), ...units]),
-    // A console does not use the shared shell for it, where it could delay a snapshot.
-    { ...LIMITS, isShared: isOnce },
+    LIMITS,
   );
   return lines && parseSummary(lines);
 };

@@ -1,6 +1,7 @@
 /** Builds the commands of journalctl, recognises its refusals, and follows a node's journal. */
 
 import { wallReading } from '../../logs/align-clocks.ts';
+import type { JournalRecord } from '../../logs/journal-record.ts';
 import { withShortTraces } from '../../logs/records.ts';
 import type { NodeUnits, SshState } from '../../model/observation.ts';
 import { isUserUnit, systemdName, unitSet } from '../../model/topology/service-units.ts';
@@ -181,16 +182,19 @@ const mayReadAll = new WeakMap<SshState, Promise<boolean>>();
 
 /**
  * Detects that journalctl shows the account only its own lines. journalctl warns about that with text output, but not
- * with JSON. Resolves with undefined if `command` cannot have missed lines for that reason.
+ * with JSON. Resolves with undefined if `command` cannot have missed lines for that reason. A line of PID 1
+ * among its `records` proves the right to read the system's journal.
  */
 export const detectSilentRefusal = async (
   shell: NodeShell,
   command: Command,
+  records: readonly JournalRecord[] = [],
 ): Promise<FeedProblem | undefined> => {
   const hasOption = (start: string): boolean => command.some((argument) => argument.startsWith(start));
   const state = shell.state();
   const hasOnlyUserUnits = hasOption('--user-unit=') && !hasOption('--unit=');
   if (command.includes('sudo') || hasOnlyUserUnits) return undefined;
+  if (records.some(({ fields }) => fields._PID === '1')) mayReadAll.set(state, Promise.resolve(true));
   // Several queries end at the same time after a login. One test that succeeds serves them all.
   const earlierTest = mayReadAll.get(state);
   if (earlierTest !== undefined && (await earlierTest)) return undefined;

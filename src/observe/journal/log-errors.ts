@@ -205,6 +205,7 @@ export const logErrorsCollector = defineCollector({
   // Most runs only count what the feed has delivered, and send no command.
   everyMs: 2000,
   isDue: (_, previous) => previous === undefined,
+  needsLogs: true,
   priority: 0,
   newState: (): State => ({ skewMs: 0, lastFloodAtMs: -Infinity }),
   read: async (run, state) => {
@@ -216,13 +217,16 @@ export const logErrorsCollector = defineCollector({
     const batches = takeLogs?.() ?? [];
     const units = unitsToCount(run, snapshot);
     const query = prepareQuery(run, state);
+    // A one-shot command waits for its first summary, which reaches so far back that the node's clock does not matter.
+    const firstSummary =
+      run.isOnce && state.summarisedAtMs === undefined && summariseIfDue(run, state, units);
     if (!state.hasReadRecent && units.length > 0) await readRecentLines(run, state, query, units);
     if (shell.signal.aborted) return undefined;
     for (const batch of batches) reportFeedBatch(run, state, batch, units);
 
     const skewMs = skewMsOf(state.wallClock, snapshot);
     if (Math.abs(skewMs - state.skewMs) > SKEW_TOLERANCE_MS) state.skewMs = skewMs;
-    await summariseIfDue(run, state, units);
+    await (firstSummary || summariseIfDue(run, state, units));
     const atMs = clock.now();
     await readMissingHistories(run, query, units, atMs + state.skewMs);
     if (shell.signal.aborted) return undefined;

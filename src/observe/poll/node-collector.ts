@@ -45,6 +45,8 @@ const SNAPSHOT_MAX_AGE_MS = 27_000;
 /** A ping on the bus that takes longer may never be answered. */
 const PONG_WAIT_MS = 500;
 const DETAILS_TIMEOUT_MS = 5000;
+/** This is higher than the priority of any collector. */
+const FIRST_PRIORITY = 2;
 
 /** The state of each node's collectors that survives a change of the configuration, e.g. by discovery. */
 export type CollectorMemories = WeakMap<
@@ -86,6 +88,24 @@ const toCollected = (name: string, node: NodeName, result: unknown): Collected |
   const isFact = RESULT_NAMES.some((fact) => fact === name);
   // `defineCollector` has checked that the result has the type that belongs to the name.
   return (result && isFact ? { kind: name, node, response: result } : result) as Collected | undefined;
+};
+
+/**
+ * Returns the connection for one run of a collector. A one-shot command has no snapshots that a collector could delay,
+ * so it saves the round trips of further sessions. Where sshd allows few, its commands must not use up their time
+ * waiting for one, because it has no second try.
+ */
+const connectionFor = (
+  { connection, isOnce }: CollectorContext & { readonly connection: SshConnection },
+  priority: number | undefined,
+): SshConnection => {
+  if (!isOnce) return priority === undefined ? connection : lowPriority(connection, priority);
+  if (connection.spareChannels() <= 1) return lowPriority(connection, priority ?? FIRST_PRIORITY);
+  return {
+    ...connection,
+    run: (command, options) => connection.run(command, { ...options, isShared: true }),
+    runLine: (line, options) => connection.runLine(line, { ...options, isShared: true }),
+  };
 };
 
 /** Creates the state of all collectors for one node. Nothing is sent until a method is called. */
@@ -193,7 +213,6 @@ export const createNodeCollector = (
     const { name, blindSpot, priority, limits } = collector;
     const state = states.get(name) ?? newState?.();
     if (collector.keepsState) states.set(name, state);
-    const prioritisedConnection = priority === undefined ? connection : lowPriority(connection, priority);
 
     /** Runs the collector once. Resolves with undefined if it has no answer, or if the node is not connected. */
     const collect = async (signal: AbortSignal, request?: CollectRequest): Promise<Collected | undefined> => {
@@ -202,7 +221,7 @@ export const createNodeCollector = (
       const nodeState = latestNodeState();
       const reports: (readonly BlindSpotReason[])[] = [];
       const shell = shellOn(
-        prioritisedConnection,
+        connectionFor(context, priority),
         { ...limits, signal },
         blindSpot && ((report) => reports.push(report)),
       );
@@ -213,7 +232,8 @@ export const createNodeCollector = (
       // The node may be unable to run commands, which a ping on the bus would not show.
       if (result === undefined && collector.isSignOfLife) expireSnapshot();
       // A run that sends no command keeps the blind spots of the run before.
-      if (blindSpot && reports.length > 0) blindSpots.set(name, toBlindSpots(reports.flat(), blindSpot));
+      if (blindSpot && reports.length > 0)
+        blindSpots.set(name, toBlindSpots([...new Set(reports.flat())], blindSpot));
       return toCollected(name, node.name, result);
     };
     return {

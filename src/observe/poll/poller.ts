@@ -101,6 +101,8 @@ export const createPoller = (options: PollerOptions) => {
   const neverRun = new Set<Entry>();
   /** The tasks that are due, and wait for their slice. */
   const queued = new Set<Entry>();
+  /** The calls of `pollNow` that have not ended. */
+  const requests = new Set<Promise<unknown>>();
   let cancelSlice: CancelTimer | undefined;
   let cancelFirstRuns: CancelTimer | undefined;
   let stopPromise: Promise<void> | undefined;
@@ -257,6 +259,10 @@ export const createPoller = (options: PollerOptions) => {
       }
       return lagMs;
     },
+    /** Resolves when all requested runs have ended, including those that they have requested. */
+    whenIdle: async (): Promise<void> => {
+      while (requests.size > 0) await Promise.all(requests);
+    },
     /**
      * Runs these tasks now, or once more if they are running. Resolves when each has ended a run that began after this
      * call, or when the poller is not running.
@@ -273,7 +279,10 @@ export const createPoller = (options: PollerOptions) => {
           armTimer(entry);
           return new Promise<void>((resolve) => entry.waiters.push(resolve));
         });
-      await Promise.all(runs);
+      const request = Promise.all(runs);
+      requests.add(request);
+      await request;
+      requests.delete(request);
     },
   };
 };

@@ -10,6 +10,7 @@ import { isGenerated, isUnreadable, isUp } from '../../model/unit-state.ts';
 import { type CollectorRun, defineCollector } from '../collect/collector.ts';
 import { type JournalQuery, queryJournal } from '../journal/journal-query.ts';
 import { raw, showUnits } from '../systemd/properties.ts';
+import { readProcesses } from './table.ts';
 
 const MAX_ENTRIES = 2000;
 const PODMAN_SEARCH_MS = 300_000;
@@ -28,8 +29,6 @@ type ManagerLog = {
   /** The programs of Docker's containers, by their short ids. */
   programNames?: Map<string, string | undefined>;
 };
-
-export const PROGRAMS_COMMAND = ['ps', '-e', '-o', 'unit:80,comm'];
 
 /** Docker logs neither names nor exit codes, but systemd logs each start and end of a container's scope. */
 const DOCKER_QUERY = {
@@ -60,10 +59,11 @@ const nameContainers = async ({ shell, clock }: CollectorRun, log: ManagerLog): 
     names.has(container) ? [] : container,
   );
   if (unnamed.length === 0) return;
-  const lines = (await shell.lines(PROGRAMS_COMMAND, { isShared: true })) ?? [];
-  const processes = lines.map((line) => /^docker-([0-9a-f]{12})\S* +([\w.:+-]{1,20})/u.exec(line) ?? []);
-  for (const id of unnamed)
-    names.set(id, processes.find(([, owner, name = '']) => owner === id && !LAUNCHERS.test(name))?.[2]);
+  const processes = ((await readProcesses(shell)) ?? []).filter(({ name }) => !LAUNCHERS.test(name));
+  for (const id of unnamed) {
+    const { name = '' } = processes.find(({ unit }) => id !== '' && unit.startsWith(`docker-${id}`)) ?? {};
+    names.set(id, /^[\w.:+-]{1,20}/u.exec(name)?.[0]);
+  }
   log.programNames = new Map([...names].filter(([id]) => log.histories.has(id)));
 };
 

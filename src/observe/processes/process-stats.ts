@@ -18,6 +18,8 @@ import { type Lines, linesOf } from '../collect/parts.ts';
 import type { NodeShell } from '../collect/shell.ts';
 import { closedPeerPorts, endpointPath, peersOf } from '../sockets/peer-ports.ts';
 import { parseSocketTable } from '../sockets/sockets.ts';
+import { readConnections } from '../sockets/tables.ts';
+import { readProcesses } from './table.ts';
 
 const TIMEOUT_MS = 5000;
 /** Each process adds three paths to the command. */
@@ -47,14 +49,21 @@ export const processCommands = (pids: readonly number[]): readonly (readonly str
   ...(pids.length === 0 ? [] : [['stat', '-c', '%n:%s', '--', ...filesOf(pids, 'fd')]]),
 ];
 
-/** The parts of a full run. Listing the sockets takes the node four times as long as the part about the processes. */
-export const processStatsParts = (pids: readonly number[]) => ({
-  processes: processCommands(pids),
+export const ADDRESS_PARTS = {
   addresses: [['ip', '-o', 'addr', 'show', 'scope', 'global']],
-  connecting: [['ss', '-H', '-n', '-o', '-t', 'state', 'syn-sent']],
-  logins: [['ss', '-H', '-n', '-i', '-t', 'state', 'established', 'sport', ':22']],
   client: [['printenv', 'SSH_CONNECTION']],
-});
+};
+
+/**
+ * Lists the waiting connections and those of sshd, on a node whose table of connections is too long. With a second
+ * state, `ss` prints the state of each connection, as it does in that table.
+ */
+export const FEW_CONNECTIONS_PARTS = {
+  connections: [
+    'ss -H -n -o -t state syn-sent state closing'.split(' '),
+    'ss -H -n -i -t state established state closing sport :22'.split(' '),
+  ],
+};
 
 /** Parses `CLIENT PORT SERVER PORT`. A loopback address is the end of a tunnel, and identifies no host. */
 const sshClientIn = ([line = '']: Lines): string | undefined => {
@@ -67,9 +76,6 @@ const synRetransmitsIn = (lines: readonly string[]): string | undefined => {
   const [names, counts] = lines.filter((line) => line.includes('TcpExt: ')).map((line) => line.split(' '));
   return counts?.[names?.indexOf('TCPSynRetrans') ?? -1];
 };
-
-/** Lists all processes, oldest first, for units without a main process, such as the scripts of `/etc/init.d`. */
-export const PROCESSES_COMMAND = ['ps', '-e', '--sort=start_time', '-o', 'pid,unit:256'] as const;
 
 /** Connects to all `HOST/PORT` at once, and prints how each attempt has ended within two seconds. */
 const CONNECT_SCRIPT = `for to; do (said=$(LC_ALL=C timeout 2 bash -c ': <>"/dev/tcp/$0"' "$to" 2>&1); echo "$to $? \${said##*: }") & done; wait`;
@@ -143,8 +149,11 @@ const RETRANSMIT_TIMER = /^\(on,[^,]*,[1-9]/u;
 const ROUND_TRIP_STEP_MS = 500;
 
 /** The round-trip time of the fastest active ssh connection, if it is slow. Another operator may be far away. */
-const slowRoundTripIn = (lines: readonly string[]): Pick<ProcessStats, 'roundTripMs'> => {
-  const roundTripsMs = lines.flatMap((line) => {
+const slowRoundTripIn = (connections: Lines): Pick<ProcessStats, 'roundTripMs'> => {
+  const isLogin = (line = ''): boolean =>
+    line.startsWith('ESTAB') && parseSocketTable([line])[0]?.local.port === SSH_PORT;
+  const details = connections.filter((_, index) => isLogin(connections[index - 1]));
+  const roundTripsMs = details.flatMap((line) => {
     const rtt = / rtt:(\d{1,7})/u.exec(line)?.[1];
     const idleMs = / lastack:(\d+)/u.exec(line)?.[1] ?? '0';
     return rtt !== undefined && Number(idleMs) < TIMEOUT_MS ? [Number(rtt)] : [];
@@ -157,6 +166,8 @@ const slowRoundTripIn = (lines: readonly string[]): Pick<ProcessStats, 'roundTri
 };
 
 type State = {
+  /** The table of connections was cut off. */
+  hasManyConnections?: boolean;
   /** The kernel has retransmitted a SYN packet since the sockets were last listed. */
   hasNewSynRetransmits?: boolean;
   /** The `HOST/PORT` of the connections that were waiting in the last run. */
@@ -181,13 +192,9 @@ const mainProcesses = async (shell: NodeShell, units: readonly UnitFacts[], stat
   const runningUnits = units.filter(hasProcesses).slice(0, MAX_PROCESSES);
   const invocations = runningUnits.flatMap(({ mainPid, invocation }) => (mainPid ? [] : [invocation])).join();
   if (invocations !== '' && invocations !== state.oldestProcesses?.invocations) {
-    const result = await shell.run(PROCESSES_COMMAND);
-    const newestFirst = pairsIn(linesOf(result.ok ? result.stdout : ''), /^ *(\d{1,9}) (\S+)/u).toReversed();
-    if (result.ok)
-      state.oldestProcesses = {
-        invocations,
-        pids: new Map(newestFirst.map(([pid, unit]) => [unit, Number(pid)])),
-      };
+    const processes = await readProcesses(shell);
+    const pids = processes && new Map(processes.toReversed().map(({ pid, unit }) => [unit, pid]));
+    if (pids) state.oldestProcesses = { invocations, pids };
   }
   return new Map(
     runningUnits.flatMap((unit) => {
@@ -201,14 +208,14 @@ const mainProcesses = async (shell: NodeShell, units: readonly UnitFacts[], stat
 const updateSuspects = (
   { topology, addresses }: CollectorRun,
   state: State,
-  connecting: Lines,
+  connections: Lines,
   nowMs: number,
 ): void => {
   const { suspects } = state;
   const ports = new Set(topology.services.flatMap(portsOf));
   for (const [path, { lastAttemptMs }] of suspects)
     if (nowMs - lastAttemptMs > SUSPECT_EXPIRY_MS) suspects.delete(path);
-  const awaitedPeers = parseSocketTable(connecting)
+  const awaitedPeers = parseSocketTable(connections.filter((line) => line.startsWith('SYN-SENT')))
     .flatMap(({ peer, detail }) => (peer && RETRANSMIT_TIMER.test(detail('timer') ?? '') ? peer : []))
     .filter(({ host, port }) => isIP(host) !== 0 && addresses?.has(host) && ports.has(port));
   state.waiting = awaitedPeers.map(endpointPath);
@@ -222,10 +229,10 @@ const updateSuspects = (
  * be ordinary packet loss, so the node tests the endpoint in each run until it answers. If the node may not run that
  * test, an endpoint counts as unanswered when a connection to it is waiting in two runs in a row.
  */
-const findUnanswered = async (run: CollectorRun, state: State, connecting: Lines, nowMs: number) => {
+const findUnanswered = async (run: CollectorRun, state: State, connections: Lines, nowMs: number) => {
   const { shell } = run;
   const { suspects, sshdTimedOutByHost, waiting: waitingBefore } = state;
-  updateSuspects(run, state, connecting, nowMs);
+  updateSuspects(run, state, connections, nowMs);
   const hosts = new Set([...suspects.values()].map(({ host }) => host));
   for (const host of sshdTimedOutByHost.keys()) if (!hosts.has(host)) sshdTimedOutByHost.delete(host);
   if (suspects.size === 0) return [];
@@ -248,6 +255,15 @@ const findUnanswered = async (run: CollectorRun, state: State, connecting: Lines
   }));
 };
 
+/** Resolves with the lines of the connections that this collector needs, and maybe others; undefined if that fails. */
+const connectionLines = async (shell: NodeShell, state: State): Promise<Lines | undefined> => {
+  const table = state.hasManyConnections ? undefined : await readConnections(shell);
+  state.hasManyConnections ||= table?.status === 'cut-off';
+  const { status, parts } =
+    table && !state.hasManyConnections ? table : await shell.parts(FEW_CONNECTIONS_PARTS, { isShared: true });
+  return status === 'complete' ? parts.connections : undefined;
+};
+
 /**
  * Reads the processes; undefined if that fails. The costly listing of sockets and addresses is added if:
  * - the last listing showed a problem, or is too old;
@@ -259,7 +275,7 @@ const readStats = async (run: CollectorRun, state: State): Promise<ProcessStats 
   if (snapshot === undefined) return undefined;
   const nowMs = run.clock.monotonic();
   const unitsByPid = await mainProcesses(shell, snapshot.units, state);
-  const commands = processStatsParts([...unitsByPid.keys()]);
+  const processes = processCommands([...unitsByPid.keys()]);
   const hasUnansweredAnywhere = [...(cluster?.facts.processStats.values() ?? [])].some(
     (stats) => stats.unanswered.length > 0,
   );
@@ -269,10 +285,7 @@ const readStats = async (run: CollectorRun, state: State): Promise<ProcessStats 
     !hasUnansweredAnywhere &&
     nowMs - healthyListing.atMs < LISTING_MAX_AGE_MS
   ) {
-    const { status, parts, result } = await shell.parts(
-      { processes: commands.processes },
-      { isShared: true },
-    );
+    const { status, parts, result } = await shell.parts({ processes }, { isShared: true });
     if (status !== 'complete') return undefined;
     state.hasNewSynRetransmits = synRetransmitsIn(parts.processes) !== healthyListing.synRetransmits;
     if (result.durationMs < ROUND_TRIP_STEP_MS && !state.hasNewSynRetransmits)
@@ -284,18 +297,21 @@ const readStats = async (run: CollectorRun, state: State): Promise<ProcessStats 
       };
   }
   state.healthyListing = undefined;
-  const { status, parts } = await shell.parts(commands, { isShared: true });
-  if (status !== 'complete') return undefined;
+  const [{ status, parts }, connections] = await Promise.all([
+    shell.parts({ processes, ...ADDRESS_PARTS }, { isShared: true }),
+    connectionLines(shell, state),
+  ]);
+  if (status !== 'complete' || connections === undefined) return undefined;
   const addresses = pairsIn(parts.addresses, /^\d+: \S+ +inet6? ([\da-f.:]+)/u)
     .slice(0, MAX_NODE_ADDRESSES)
     .map(([address]) => address);
   if (clusterAddresses && clusterAddresses.size < MAX_CLUSTER_ADDRESSES)
     for (const address of addresses) clusterAddresses.add(address);
-  const unanswered = await findUnanswered(run, state, parts.connecting, nowMs);
+  const unanswered = await findUnanswered(run, state, connections, nowMs);
   if (unanswered === undefined) return undefined;
   const sshClient = sshClientIn(parts.client);
   const synRetransmits = synRetransmitsIn(parts.processes);
-  const slowRoundTrip = slowRoundTripIn(parts.logins);
+  const slowRoundTrip = slowRoundTripIn(connections);
   const isNetworkHealthy =
     state.waiting.length === 0 && unanswered.length === 0 && slowRoundTrip.roundTripMs === undefined;
   if (synRetransmits !== undefined && isNetworkHealthy)

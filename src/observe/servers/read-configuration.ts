@@ -5,15 +5,16 @@
  */
 
 import { SHORT_BYTES, tryRead } from '../../lib/try-read.ts';
-import type { SshState } from '../../model/observation.ts';
 import { remoteCommand, withKillTimeout } from '../../model/text/shell-quote.ts';
 import type { UnitName } from '../../model/topology.ts';
-import { type Command, parseParts } from '../collect/parts.ts';
+import { type Command, type Lines, parseParts } from '../collect/parts.ts';
 import type { NodeShell } from '../collect/shell.ts';
 import { awkPrograms } from '../files/awk-programs.ts';
+import { statFiles } from '../software/manifest.ts';
+import { isPlainPath } from '../software/unit-files.ts';
 import { interpretApache } from './apache.ts';
 import { interpretCaddy } from './caddy.ts';
-import { type Directive, lastValue, parseDirectives, problemOf } from './directives.ts';
+import { type Directive, directivesNamed, lastValue, parseDirectives, problemOf } from './directives.ts';
 import { interpretHaproxy } from './haproxy.ts';
 import { interpretNginx } from './nginx.ts';
 import type { InterpretedConfiguration, SiteConfiguration, Syntax } from './types.ts';
@@ -51,11 +52,16 @@ export const configurationCommand = (syntax: Syntax, unit: UnitName): Command =>
 
 type Configuration = InterpretedConfiguration & SiteConfiguration;
 
+/** `stamps` are the lines of `stat` for all files and folders that were read; none if they cannot show every change. */
+type Reading = { readonly configuration: Configuration; readonly stamps: Lines };
+
+const pathOf = (stamp: string): string => stamp.split(',').slice(3).join();
+
 /**
  * Parses the output of the awk program; undefined if it did not run. Output that was cut off is used without its last
  * line, which may be incomplete, and adds a problem.
  */
-const parseConfiguration = (syntax: Syntax, stdout: string): Configuration | undefined => {
+const parseConfiguration = (syntax: Syntax, stdout: string): Reading | undefined => {
   const { status, parts } = parseParts(stdout, { configuration: [] });
   if (status === 'not-run') return undefined;
   const isTruncated = status === 'cut-off';
@@ -65,44 +71,61 @@ const parseConfiguration = (syntax: Syntax, stdout: string): Configuration | und
   const interpretation = tryRead(() => INTERPRETERS[syntax](directives), stdout.length > SHORT_BYTES);
   const limitProblems =
     isTruncated || !interpretation.ok ? [problemOf('limit', lastValue(directives, 'main') ?? syntax)] : [];
-  return {
+  const configuration = {
     ...(interpretation.ok ? interpretation.value : EMPTY_CONFIGURATION),
     problems: [...limitProblems, ...problems],
   };
+  const stamps = directivesNamed(directives, 'stamp').flatMap(({ args }) => args);
+  const areStampsUsable = limitProblems.length === 0 && stamps.map(pathOf).every(isPlainPath);
+  return { configuration, stamps: areStampsUsable ? stamps : [] };
 };
 
-type Reading = { readonly hasResponded: boolean; readonly configuration?: Configuration };
+/** The last readings on a node, by the syntax and the unit. `startedMs` is the start of the unit at that time. */
+export type KnownConfigurations = Map<string, Reading & { readonly startedMs: number }>;
 
-/** For how long a reading may be reused, ms. */
-const REUSE_MS = 30_000;
-/** The latest readings of each connection, by syntax and unit. */
-const recentReadings = new WeakMap<SshState, Map<string, Reading>>();
+const knownByConnection = new WeakMap<object, KnownConfigurations>();
 
-const remember = (connection: SshState, key: string, reading: Reading): void => {
-  const readings = recentReadings.get(connection) ?? new Map<string, Reading>();
-  recentReadings.set(connection, readings.set(key, reading));
-  setTimeout(() => readings.get(key) === reading && readings.delete(key), REUSE_MS).unref();
+/** Returns the readings that `readConfiguration` reuses on this connection. A caller may add those of an earlier run. */
+export const knownConfigurations = (shell: NodeShell): KnownConfigurations => {
+  const known = knownByConnection.get(shell.key) ?? new Map();
+  knownByConnection.set(shell.key, known);
+  return known;
+};
+
+const areFilesUnchanged = async (shell: NodeShell, { stamps }: Reading): Promise<boolean> => {
+  const stats = stamps.length > 0 ? await statFiles(shell, stamps.map(pathOf)) : undefined;
+  return stats !== undefined && stamps.every((stamp) => stats.get(pathOf(stamp))?.stamp === stamp);
+};
+
+/** Lets the last reading serve again, unless the unit has been restarted or a file has changed since. */
+type Reuse = {
+  /** When the running unit became active, on the node's monotonic clock. */
+  readonly startedMs?: number | undefined;
+  /** The files are not looked at, because discovery or an earlier reader has just done that. */
+  readonly skipsFileCheck?: boolean;
 };
 
 /**
  * Reads the configuration of a unit, which need not be running. `configuration` is absent if the node does not answer,
- * refuses the command or has no awk; `shell` reports the last two as blind spots. With `mayReuse`, a reading of the last
- * 30 s serves instead, such as that of discovery. Never rejects.
+ * refuses the command or has no awk; `shell` reports the last two as blind spots. Never rejects.
  */
 export const readConfiguration = async (
   shell: NodeShell,
   syntax: Syntax,
   unit: UnitName,
-  { mayReuse = false } = {},
-): Promise<Reading> => {
+  { startedMs, skipsFileCheck = false }: Reuse = {},
+): Promise<{ readonly hasResponded: boolean; readonly configuration?: Configuration }> => {
   const key = `${syntax} ${unit}`;
-  const recent = mayReuse ? recentReadings.get(shell.state())?.get(key) : undefined;
-  if (recent !== undefined) return recent;
+  const last = knownConfigurations(shell).get(key);
+  const isSameRun = last !== undefined && last.startedMs === startedMs;
+  if (isSameRun && (skipsFileCheck || (await areFilesUnchanged(shell, last))))
+    return { hasResponded: true, configuration: last.configuration };
+  knownConfigurations(shell).delete(key);
   const result = await shell.run(remoteCommand(configurationCommand(syntax, unit)), {
     maxBytes: MAX_OUTPUT_BYTES,
   });
   if (!result.ok) return { hasResponded: false };
-  const reading = { hasResponded: true, configuration: parseConfiguration(syntax, result.stdout) };
-  if (reading.configuration !== undefined) remember(shell.state(), key, reading);
-  return reading;
+  const reading = parseConfiguration(syntax, result.stdout);
+  if (reading && startedMs) knownConfigurations(shell).set(key, { ...reading, startedMs });
+  return { hasResponded: true, configuration: reading?.configuration };
 };

@@ -4,7 +4,7 @@ import type { LogSyntax } from '../../model/server-configuration.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { isUp } from '../../model/unit-state.ts';
 import type { NodeShell } from '../collect/shell.ts';
-import { raw, repeated, showUnits } from '../systemd/properties.ts';
+import { microsecondsAsMs, raw, repeated, showUnits } from '../systemd/properties.ts';
 import { cleanName } from './addresses.ts';
 import { readConfiguration } from './read-configuration.ts';
 import type { ServerConfiguration } from './types.ts';
@@ -22,6 +22,7 @@ const PROPERTIES = {
   active: ['ActiveState', raw],
   sub: ['SubState', raw],
   commands: ['ExecStart', repeated],
+  startedMs: ['ActiveEnterTimestampMonotonic', microsecondsAsMs],
 } as const;
 
 /** Scripts that start Apache. */
@@ -47,18 +48,21 @@ const programOf = (command: string): string => {
 export const readServers = async (
   shell: NodeShell,
   units: readonly UnitName[],
-  options?: Parameters<typeof readConfiguration>[3],
+  skipsFileCheck = false,
 ): Promise<ReadonlyMap<UnitName, Server> | undefined> => {
   const { fieldsByUnit, failure } = await showUnits(shell, PROPERTIES, units);
   if (failure !== undefined) return undefined;
   const servers = new Map<UnitName, Server>();
-  for (const [unit, { active, sub, commands }] of fieldsByUnit) {
+  for (const [unit, { active, sub, commands, startedMs }] of fieldsByUnit) {
     const program = programOf(commands.at(-1) ?? '');
     if (!isUp({ active, sub })) continue;
     servers.set(unit, { program });
     const [syntax] = SYNTAX_OF_PROGRAM.find(([, pattern]) => pattern.test(program)) ?? [];
     if (syntax === undefined) continue;
-    const { hasResponded, configuration } = await readConfiguration(shell, syntax, unit, options);
+    const { hasResponded, configuration } = await readConfiguration(shell, syntax, unit, {
+      startedMs,
+      skipsFileCheck,
+    });
     if (!hasResponded) return undefined;
     if (configuration) servers.set(unit, { program, configuration: { ...configuration, syntax } });
   }

@@ -5,13 +5,9 @@ import { serviceByUnit } from '../../model/topology/graph.ts';
 import type { UnitName } from '../../model/topology.ts';
 import type { AcceptQueue } from '../../model/traffic.ts';
 import { type CollectorRun, defineCollector } from '../collect/collector.ts';
-import type { Lines } from '../collect/parts.ts';
 import { ownerByName } from '../files/owner.ts';
-import { isPlainPath } from '../software/unit-files.ts';
-import { socketsIn } from './sockets.ts';
+import { type Listeners, readListeners, serviceOfSocket } from './tables.ts';
 import { ABANDONED_COMMAND, queueContentOf } from './unused-ports.ts';
-
-export const QUEUES_COMMAND = ['ss', '-H', '-n', '-l', '-t', '-x', '-e'];
 
 const RESAMPLE_MS = 1000;
 const MAX_QUEUES = 16;
@@ -19,25 +15,19 @@ const MAX_QUEUES = 16;
 type Queue = Omit<AcceptQueue, 'sinceMs'>;
 
 /** The listening sockets of these units with connections that wait to be accepted. */
-export const parseQueues = (lines: Lines, units: readonly UnitName[]): readonly Queue[] => {
-  const tcpQueues = socketsIn(lines.filter((line) => line.startsWith('tcp'))).map(
-    ({ unit, port, waiting }) => ({
-      // systemd holds the socket of a service that it starts on demand.
-      unit: unit?.replace(/\.socket$/u, '.service'),
+export const queuesOf = ({ tcp, unix }: Listeners, units: readonly UnitName[]): readonly Queue[] =>
+  [
+    ...tcp.map(({ unit, port, waiting }) => ({
+      unit: serviceOfSocket(unit),
       socket: `${port}`,
       length: waiting,
-    }),
-  );
-  const unixQueues = lines.flatMap((line) => {
-    const [, length, socket = ''] = /^u_(?:str|seq) +LISTEN +([1-9]\d{0,9}) +\d+ +(\S+)/u.exec(line) ?? [];
-    return isPlainPath(socket) ? { unit: ownerByName(socket, units), socket, length: Number(length) } : [];
-  });
-  return [...tcpQueues, ...unixQueues]
+    })),
+    ...unix.map(({ path, waiting }) => ({ unit: ownerByName(path, units), socket: path, length: waiting })),
+  ]
     .flatMap(({ unit = '', ...queue }) =>
       queue.length > 0 && units.includes(unit) ? { unit, ...queue } : [],
     )
     .slice(0, MAX_QUEUES);
-};
 
 /**
  * Leaves out the queues that hold only the connections with which discovery has tested a port. A port with a health
@@ -68,9 +58,9 @@ export const queuesCollector = defineCollector({
     const { shell, snapshot, clock, analyse } = run;
     const units = snapshot?.units.map(({ unit }) => unit) ?? [];
     while (units.length > 0 && !shell.signal.aborted) {
-      const lines = await shell.lines(QUEUES_COMMAND);
+      const listeners = await readListeners(shell);
       const atMs = clock.now();
-      const queues = await withoutProbes(parseQueues(lines ?? [], units), run);
+      const queues = await withoutProbes(listeners ? queuesOf(listeners, units) : [], run);
       const result = analyse({ kind: 'queues', atMs, queues }).queues;
       if (result !== undefined) return result;
       await pause(RESAMPLE_MS, shell.signal);

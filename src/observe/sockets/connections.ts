@@ -4,6 +4,7 @@ import { isIP } from 'node:net';
 import type { DnsQuery, TcpConnection } from '../../model/measurement-schema.ts';
 import type { Lines } from '../collect/parts.ts';
 import { parseSocketTable, unitOfCgroup } from './sockets.ts';
+import { serviceOfSocket } from './tables.ts';
 
 /** Parses the second line of `ss -i`, which omits the numbers that are 0. */
 const parseInfo = (text: string): TcpConnection['info'] => {
@@ -37,7 +38,7 @@ export const parseConnections = (
 ): readonly TcpConnection[] =>
   lines.flatMap((line, index): TcpConnection | [] => {
     const [row] = /^[A-Z]/u.test(line) ? parseSocketTable([line]) : [];
-    const unit = unitOfCgroup(row?.detail('cgroup'))?.replace(/\.socket$/u, '.service');
+    const unit = serviceOfSocket(unitOfCgroup(row?.detail('cgroup')));
     if (row?.peer === undefined || unit === undefined || isIP(row.peer.host) === 0) return [];
     const { local, peer } = row;
     // A server that drains its connections has already closed its listener.

@@ -12,13 +12,7 @@ import { defineCollector } from '../collect/collector.ts';
 import { linesOf } from '../collect/parts.ts';
 import { isTracing } from '../trace.ts';
 import { parseConnections, parseLookups } from './connections.ts';
-import { socketsIn } from './sockets.ts';
-
-export const WAIT_PARTS = {
-  listening: ['ss -H -n -l -t -e'.split(' ')],
-  lookups: ['ss -H -n -u -e state established dport :53'.split(' ')],
-  connections: ['ss -H -n -t -e -i state established state syn-sent state close-wait'.split(' ')],
-};
+import { readConnections, readListeners } from './tables.ts';
 
 const MAX_LISTENERS = 256;
 
@@ -49,10 +43,10 @@ const createIsOutside = ({ cluster, addresses }: CollectorRun) => {
 
 const measureSockets = async (run: CollectorRun): Promise<Measurement> => {
   const { shell, clock, units } = run;
-  const { status, parts } = await shell.parts(WAIT_PARTS);
+  const [listeners, { status, parts }] = await Promise.all([readListeners(shell), readConnections(shell)]);
   if (status === 'not-run') return { kind: 'sockets-unread', atMs: clock.now() };
   if (status === 'cut-off') shell.reportBlindSpot(TOO_MANY);
-  const sockets = socketsIn(parts.listening);
+  const sockets = listeners?.tcp ?? [];
   return {
     kind: 'sockets',
     atMs: clock.now(),
@@ -74,7 +68,7 @@ export const waitsCollector = defineCollector({
   // Where requests arrive, a wait is the first sign of a hang.
   maySlowDown: (_, { analysis }) =>
     analysis.waits.flows.episodes.size + analysis.requests.size === 0 && !isTracing(),
-  limits: { maxBytes: 2 * 1024 ** 2, isShared: true },
+  limits: { isShared: true },
   read: async (run) => {
     const { analysis, analyse, clock, units } = run;
     if (units.length === 0) return undefined;

@@ -22,6 +22,7 @@ import { isRuntimeClient } from '../servers/haproxy-runtime.ts';
 import { withoutSecrets, withPlainArguments } from '../sudo/sudo-arguments.ts';
 import { readSudoLog } from '../sudo/sudo-log.ts';
 import { BOOT_MATCHES, parseChanges } from '../systemd/unit-history.ts';
+import { readAccount } from '../systemd/user-units.ts';
 import { type ComparedSystems, readActivations, SYSTEM_SYMLINKS_COMMAND } from './nixos-activations.ts';
 import { isBackupFile, splitRpmName } from './unit-files.ts';
 
@@ -321,10 +322,6 @@ const readJournalChanges = async (shell: NodeShell) => {
   return hasSshFailed ? undefined : { manager, sudo, jobs };
 };
 
-/** Asks the node for the account's name, because ssh_config may choose it. */
-const readAccount = async (shell: NodeShell): Promise<string | undefined> =>
-  (await shell.lines(['id', '-un']))?.findLast((line) => /^\w[\w.@-]{0,63}$/u.test(line));
-
 export const changesCollector = defineCollector({
   name: 'changes',
   blindSpot: { subject: 'changes', hides: 'changes' },
@@ -350,7 +347,9 @@ export const changesCollector = defineCollector({
     if (cooldownMs > 0) await pause(cooldownMs, shell.signal);
     state.nextRunMs = clock.monotonic() + COOLDOWN_MS;
     const sentMs = clock.now();
-    const result = await shell.run(CHANGES_COMMAND);
+    const filesReading = shell.run(CHANGES_COMMAND);
+    const journalReading = readJournalChanges(shell);
+    const result = await filesReading;
     // The last line of a truncated output may be incomplete.
     const lines = result.ok ? linesOf(result.stdout.slice(0, result.stdout.lastIndexOf('\n') + 1)) : [];
     const aheadMs = clockOffsetIn(lines, [sentMs, clock.now()]);
@@ -366,7 +365,7 @@ export const changesCollector = defineCollector({
       const rpmResult = await shell.run(RPM_COMMAND);
       if (rpmResult.ok) state.rpm = { stamp, lines: linesOf(rpmResult.stdout) };
     }
-    const journal = await readJournalChanges(shell);
+    const journal = await journalReading;
     if (journal === undefined) return undefined;
     const nixos = await readActivations(
       shell,

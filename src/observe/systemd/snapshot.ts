@@ -85,10 +85,7 @@ type Names = readonly UnitName[];
  * `patterns`: their units are listed.
  */
 const snapshotParts = (units: Names, triggers: Names = [], patterns: Names = []) => ({
-  begin: [
-    ['cat', '/proc/uptime'],
-    ['cat', '/proc/sys/kernel/random/boot_id'],
-  ],
+  begin: [['cat', '/proc/uptime', '/proc/sys/kernel/random/boot_id']],
   manager: [['systemctl', 'show', '-p', 'Version,SystemState,SoftRebootsCount,FinishTimestampMonotonic']],
   instances: patterns.length === 0 ? undefined : [instancesCommand(patterns)],
   // Without units, `show` would print the properties of the manager again.

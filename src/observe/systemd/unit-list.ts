@@ -7,6 +7,7 @@ import { hasFailed, isInactive, isMissing, isRunning } from '../../model/unit-st
 import { type CollectorRun, defineCollector } from '../collect/collector.ts';
 import { type Lines, linesOf } from '../collect/parts.ts';
 import { FROM_DISK } from '../collect/read-file.ts';
+import { type NodeProcess, readProcesses } from '../processes/table.ts';
 import { instancesCommand } from './instances.ts';
 import {
   type Fields,
@@ -51,7 +52,6 @@ export const UNIT_LIST_PARTS = {
     ['env', 'TZ=UTC', 'systemctl', 'show', '--all', '-p', propertyList(PROPERTIES), '--', ...PATTERNS],
   ],
 };
-export const RSS_COMMAND = ['ps', '-e', '-o', 'rss,unit:256'];
 /** systemd unloads a unit that is stopped and disabled. Static ones, such as `systemd-halt`, are not for starting. */
 export const FILES_COMMAND = `env ${FROM_DISK} systemctl list-unit-files --state=disabled,enabled`.split(' ');
 /** `FILES_COMMAND` takes a second of CPU, so its output is reused for this many lists, and the first list skips it. */
@@ -100,13 +100,9 @@ const parseUnits = (list: Lines, details: Lines): readonly ListedUnit[] => {
 };
 
 /** Sums the resident memory of each unit's processes in bytes, for nodes on which systemd does not count memory. */
-const parseRss = (stdout: string): ReadonlyMap<string, number> => {
+const memoryByUnit = (processes: readonly NodeProcess[]): ReadonlyMap<string, number> => {
   const sums = new Map<string, number>();
-  for (const line of linesOf(stdout)) {
-    const [kib, unit = ''] = line.trim().split(/\s+/u, 2);
-    const bytes = 1024 * (positive(kib) ?? 0);
-    if (bytes > 0) sums.set(unit, (sums.get(unit) ?? 0) + bytes);
-  }
+  for (const { unit, bytes } of processes) if (bytes > 0) sums.set(unit, (sums.get(unit) ?? 0) + bytes);
   return sums;
 };
 
@@ -156,15 +152,15 @@ export const readUnitList = async (
   // `isRss` is false if ps was not needed or listed nothing. After an ssh failure it is unset, so ps is tried again.
   const isPsRuledOut = lastList?.isRss === false;
   const needsPs = listedUnits.every(({ bytes }) => bytes === undefined) && !isPsRuledOut;
-  const psResult = needsPs ? await shell.run(RSS_COMMAND) : undefined;
-  const rss = parseRss(psResult?.ok && !psResult.truncated ? psResult.stdout : '');
+  const processes = needsPs ? await readProcesses(shell) : [];
+  const rss = memoryByUnit(processes ?? []);
   const units = withUsage(listedUnits, rss, lastList, atMs).toSorted(byImportance);
   return {
     ...times,
     files: { names, reuses: filesResult ? UNIT_FILES_REUSES : reusesLeft - 1 },
     units: units.slice(0, maxUnits),
     isTruncated: result.truncated || units.length > maxUnits,
-    ...(psResult?.ok !== false && { isRss: rss.size > 0 }),
+    ...(processes && { isRss: rss.size > 0 }),
   };
 };
 

@@ -26,6 +26,7 @@ const SCRIPT = [
   `echo ${marker('end')}`,
 ].join('; ');
 
+const ACCOUNT_NAME = /^\w[\w.@-]{0,63}$/u;
 const RUNTIME_DIR = /^\/run\/user\/\d{1,10}$/u;
 const NO_MANAGER = { load: 'no-manager', active: 'inactive', sub: 'dead', result: '' };
 
@@ -52,7 +53,13 @@ export const readUserUnits = async (shell: NodeShell, units: readonly UnitName[]
 };
 
 /** Every account may list the lingering accounts, whose systemd runs without a login; see loginctl(1). */
-export const ACCOUNTS_PARTS = { own: [['id', '-un']], lingering: [['ls', '/var/lib/systemd/linger']] };
+export const LINGERING_PARTS = { lingering: [['ls', '/var/lib/systemd/linger']] };
+
+export const ACCOUNT_COMMAND = ['id', '-un'];
+
+/** Asks the node for the name of the ssh account, because ssh_config may choose it. */
+export const readAccount = async (shell: NodeShell): Promise<string | undefined> =>
+  (await shell.lines(ACCOUNT_COMMAND))?.findLast((line) => ACCOUNT_NAME.test(line));
 
 /**
  * Finds other accounts whose systemd runs without a login. The only result is a blind spot: the systemd of another
@@ -65,10 +72,10 @@ export const accountsCollector = defineCollector({
   dueAt: ['login'],
   limits: { timeoutMs: 5000, isShared: true },
   read: async ({ shell }) => {
-    const { status, parts } = await shell.parts(ACCOUNTS_PARTS);
-    const otherAccounts = parts.lingering.filter(
-      (name) => /^\w[\w.@-]{0,63}$/u.test(name) && !parts.own.includes(name),
-    );
+    const { status, parts } = await shell.parts(LINGERING_PARTS);
+    const accounts = parts.lingering.filter((name) => ACCOUNT_NAME.test(name));
+    const ownAccount = accounts.length > 0 ? await readAccount(shell) : undefined;
+    const otherAccounts = accounts.filter((name) => name !== ownAccount);
     if (otherAccounts.length > 0)
       shell.reportBlindSpot({
         subject: `the user units of ${shortList(otherAccounts, 3)}`,

@@ -3,7 +3,7 @@
  */
 
 import { readFileSync } from 'node:fs';
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { draftOf } from '../../../src/discovery/draft.ts';
 import type { FoundUnit } from '../../../src/discovery/found-unit.ts';
 import type { NodeFindings } from '../../../src/discovery/node-findings.ts';
@@ -123,16 +123,40 @@ it('names a file that the account may not read', async () => {
   );
 });
 
-it('a configuration that discovery has just read is read again only for a caller that may not reuse it', async () => {
-  const node = configuredNode(systemctlShowOutput('nginx -c ROOT/main'), { main: 'http { }' });
-  const shell = node.shellWith();
-  await withConfigurations(shell, [runningUnit('nginx')]);
-  node.write('main', 'http { server { listen 81; } }');
-  const sitesWith = async (mayReuse: boolean) =>
-    (await readConfiguration(shell, 'nginx', 'nginx.service', { mayReuse })).configuration?.sites;
-  expect(await sitesWith(true)).toEqual([]);
-  expect(node.traffic.lines).toHaveLength(1);
-  expect(await sitesWith(false)).toMatchObject([{ port: 81 }]);
+describe('a configuration that was read before', () => {
+  const MAIN = 'http { include ROOT/sites/*; include ROOT/later/*; }';
+  const site = (port: number): string => `server { listen ${port}; }`;
+  /** Resolves once the files are old enough for their times to show any further change. */
+  const openNode = async () => {
+    const node = configuredNode(systemctlShowOutput('nginx -c ROOT/main'), {
+      main: MAIN,
+      'sites/a': site(81),
+    });
+    const shell = node.shellWith();
+    const read = async (startedMs = 1000) => {
+      node.traffic.lines.length = 0;
+      const { configuration } = await readConfiguration(shell, 'nginx', 'nginx.service', { startedMs });
+      const ports = configuration?.sites.map(({ port }) => port);
+      return { ports, isParsed: node.traffic.lines.some((line) => line.includes(' awk ')) };
+    };
+    await expect.poll(() => read(), { timeout: 10_000 }).toEqual({ ports: [81], isParsed: false });
+    return { node, read };
+  };
+
+  it.each([
+    ['an edit of the same size', 'sites/a', [82]],
+    ['a new file', 'sites/b', [81, 82]],
+    ['a new folder', 'later/a', [81, 82]],
+  ] as const)('is read again only after %s', async (_, path, ports) => {
+    const { node, read } = await openNode();
+    node.write(path, site(82));
+    expect(await read()).toEqual({ ports, isParsed: true });
+  });
+
+  it('is read again after a restart of its unit', async () => {
+    const { read } = await openNode();
+    expect(await read(2000)).toEqual({ ports: [81], isParsed: true });
+  });
 });
 
 it('runs no command on a node without a web server', async () => {

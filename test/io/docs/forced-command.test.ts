@@ -11,6 +11,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { builtinTopology } from '../../../src/config/topology/builtin.ts';
+import { FINGERPRINT_PARTS } from '../../../src/discovery/last-result.ts';
 import { systemClock } from '../../../src/lib/clock.ts';
 import type { NodeUnits } from '../../../src/model/observation.ts';
 import { remoteCommand } from '../../../src/model/text/shell-quote.ts';
@@ -27,7 +28,7 @@ import { readCommand } from '../../../src/observe/files/read-ranges.ts';
 import { FOLLOW_UP_SCRIPT } from '../../../src/observe/follow-ups/script.ts';
 import { LIST_PROCESSES, readActivity } from '../../../src/observe/host/activity.ts';
 import { planDisks } from '../../../src/observe/host/disk-commands.ts';
-import { HANG_SURVEY_PARTS } from '../../../src/observe/host/host-collector.ts';
+import { HANG_SURVEY_PARTS, PROGRAM_NAMES_COMMAND } from '../../../src/observe/host/host-collector.ts';
 import { hostCommand } from '../../../src/observe/host/host-command.ts';
 import { SHUTDOWN_PARTS } from '../../../src/observe/host/shutdown.ts';
 import { backendsCommand } from '../../../src/observe/journal/balancer-backends.ts';
@@ -38,14 +39,17 @@ import { LISTENERS_PARTS } from '../../../src/observe/poll/passive-port-checks.t
 import { diagnosticsParts } from '../../../src/observe/processes/diagnostics.ts';
 import { cgroupCommand, LIMIT_PARTS } from '../../../src/observe/processes/limits.ts';
 import { pm2LogParts } from '../../../src/observe/processes/managed-programs.ts';
-import { PROCESSES_COMMAND, processStatsParts } from '../../../src/observe/processes/process-stats.ts';
+import {
+  ADDRESS_PARTS,
+  FEW_CONNECTIONS_PARTS,
+  processCommands,
+} from '../../../src/observe/processes/process-stats.ts';
+import { PROCESSES_COMMAND } from '../../../src/observe/processes/table.ts';
 import { titlesCommand } from '../../../src/observe/processes/titles.ts';
-import { CONTENTS_PARTS } from '../../../src/observe/processes/unit-contents.ts';
 import { configurationCommand } from '../../../src/observe/servers/read-configuration.ts';
 import { readServers } from '../../../src/observe/servers/read-servers.ts';
-import { QUEUES_COMMAND } from '../../../src/observe/sockets/accept-queues.ts';
+import { CONNECTIONS_PARTS, LISTENING_PARTS } from '../../../src/observe/sockets/tables.ts';
 import { ABANDONED_COMMAND } from '../../../src/observe/sockets/unused-ports.ts';
-import { WAIT_PARTS } from '../../../src/observe/sockets/waits.ts';
 import { CHANGES_COMMAND, RPM_COMMAND } from '../../../src/observe/software/changes.ts';
 import { readManifest } from '../../../src/observe/software/manifest.ts';
 import { unitLinksCommand } from '../../../src/observe/software/nixos-activations.ts';
@@ -56,8 +60,8 @@ import { showCommand } from '../../../src/observe/systemd/properties.ts';
 import { relationsCollector } from '../../../src/observe/systemd/relations.ts';
 import { snapshotCommand } from '../../../src/observe/systemd/snapshot.ts';
 import { changesQuery } from '../../../src/observe/systemd/unit-history.ts';
-import { FILES_COMMAND, RSS_COMMAND, UNIT_LIST_PARTS } from '../../../src/observe/systemd/unit-list.ts';
-import { ACCOUNTS_PARTS } from '../../../src/observe/systemd/user-units.ts';
+import { FILES_COMMAND, UNIT_LIST_PARTS } from '../../../src/observe/systemd/unit-list.ts';
+import { ACCOUNT_COMMAND, LINGERING_PARTS } from '../../../src/observe/systemd/user-units.ts';
 import { collectorOn } from '../../helpers/collector.ts';
 import { configuredNode, systemctlShowOutput, UNIT } from '../../helpers/configured-node.ts';
 
@@ -136,7 +140,7 @@ describe('the forced command', () => {
       partsLine(UNIT_LIST_PARTS),
       /ran systemctl list-units --all[\s\S]*ran systemctl show --all/,
     ],
-    ['process memory', remoteCommand(RSS_COMMAND), /ran ps -e -o rss/],
+    ['the fingerprint of a node', partsLine(FINGERPRINT_PARTS), /ran systemctl show[\s\S]*plasmatop:end/],
     ['the status of a unit', remoteCommand(statusCommand('iam.service')), /ran systemctl status/],
     ['the list of unit files', remoteCommand(FILES_COMMAND), /ran systemctl list-unit-files/],
     [
@@ -197,12 +201,13 @@ describe('the forced command', () => {
     ['the process list', remoteCommand(PROCESSES_COMMAND), /ran ps -e/],
     [
       'process statistics',
-      partsLine(processStatsParts([process.pid])),
+      partsLine({ processes: processCommands([process.pid]), ...ADDRESS_PARTS, ...FEW_CONNECTIONS_PARTS }),
       /State:[\s\S]*open files[\s\S]*fd:\d[\s\S]*ran ss/,
     ],
-    ['the programs and sockets of units', partsLine(CONTENTS_PARTS), /ran ps/],
+    ['the names of all programs', remoteCommand(PROGRAM_NAMES_COMMAND), /ran ps/],
     ['the work that a reboot would interrupt', partsLine(SHUTDOWN_PARTS), /\/proc\/locks,\d/],
-    ['the accounts that linger', partsLine(ACCOUNTS_PARTS), /ran id -un/],
+    ['the accounts that linger', partsLine(LINGERING_PARTS), /plasmatop:end/],
+    ['the ssh account', remoteCommand(ACCOUNT_COMMAND), /ran id -un/],
     ['the list of log files', remoteCommand(listCommand(['/var/log'], 3)), /^/],
     ['a named log file', remoteCommand(listCommand(['/var/log/'], 0, ANY_DAYS)), /^/],
     ['log file settings', partsLine({ all: hintCommands(['/etc/nginx']) }), /plasmatop:end/],
@@ -212,8 +217,8 @@ describe('the forced command', () => {
       /plasmatop:range\nread 0 0/,
     ],
     ['queued connections', remoteCommand(ABANDONED_COMMAND), /ran ss/],
-    ['accept queues', remoteCommand(QUEUES_COMMAND), /ran ss/],
-    ['open connections', partsLine(WAIT_PARTS), /plasmatop:end/],
+    ['listening sockets', partsLine(LISTENING_PARTS), /ran ss/],
+    ['open connections', partsLine(CONNECTIONS_PARTS), /plasmatop:end/],
     ['file locks', partsLine(LIMIT_PARTS), /plasmatop:end/],
     [
       'cgroup limits',

@@ -33,8 +33,15 @@ const readList = (
     exitCode: 0,
     stdout: text,
   });
-  const run = (argv: string[]) => respondWith(argv[0] === 'ps' ? readFixture('rss') : UNIT_FILES_OUTPUT)();
-  const connection = { runLine: respondWith(stdout), run } as unknown as SshConnection;
+  // The recording has only the columns of the memory and the unit.
+  const processes = readFixture('rss').replace(/^ *(\d+) /gmu, '1 0 0 $1 program ');
+  const runLine = (line: string) =>
+    respondWith(line.includes(' ps ') ? `plasmatop:processes\n${processes}plasmatop:end\n` : stdout)();
+  const connection = {
+    runLine,
+    run: respondWith(UNIT_FILES_OUTPUT),
+    state: () => {},
+  } as unknown as SshConnection;
   const clock = { ...systemClock, monotonic: () => (previousList ? previousList.atMs + 5000 : 0) };
   return readUnitList({ shell: shellOn(connection), maxUnits, lastList: previousList, clock });
 };

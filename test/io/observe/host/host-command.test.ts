@@ -9,6 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { usedUpDisks } from '../../../../src/diagnose/health/host-faults.ts';
+import { remoteCommand } from '../../../../src/model/text/shell-quote.ts';
 import { shellOn } from '../../../../src/observe/collect/shell.ts';
 import { hostCollector } from '../../../../src/observe/host/host-collector.ts';
 import { parseHost } from '../../../../src/observe/host/host-command.ts';
@@ -188,8 +189,9 @@ describe('the host collector in a real shell', () => {
     const runLine = (line: string) =>
       new Promise((resolve) => {
         commandLines.push(line);
-        execFile('/bin/sh', ['-c', line], { env }, (_, stdout) => resolve({ ok: true, stdout }));
+        execFile('/bin/sh', ['-c', line], { env }, (_, stdout) => resolve({ ok: true, exitCode: 0, stdout }));
       });
+    const run = (argv: string[]) => runLine(remoteCommand(argv));
     const services = folders.map((dataDir, index) => ({
       name: `s${index}`,
       unit: `s${index}.service`,
@@ -198,7 +200,7 @@ describe('the host collector in a real shell', () => {
     const topology = { services } as never;
     const node = { services: services.map(({ name }) => name) } as never;
     const result = await runCollector({
-      shell: shellOn({ runLine } as unknown as SshConnection),
+      shell: shellOn({ run, runLine } as unknown as SshConnection),
       topology,
       node,
     });

@@ -8,6 +8,7 @@ import { once } from 'node:events';
 import { statSync } from 'node:fs';
 import { connect } from 'node:net';
 import { expect, it, onTestFinished, vi } from 'vitest';
+import type { BlindSpotReason } from '../../../../src/observe/collect/blind-spots.ts';
 import { shellOn } from '../../../../src/observe/collect/shell.ts';
 import { processStatsCollector } from '../../../../src/observe/processes/process-stats.ts';
 import { collectorOn } from '../../../helpers/collector.ts';
@@ -91,12 +92,12 @@ it.runIf(canRun)('reports a blind spot when a forced command on the node refuses
   onTestFinished(sshd.close);
   const { connection } = openSshPool(sshd.configFile);
   const blindSpots = async () => {
-    const reported: unknown[] = [];
+    const reported: BlindSpotReason[] = [];
     await collectorOn(
       processStatsCollector,
       connection,
     )({ shell: shellOn(connection, {}, (reasons) => reported.push(...reasons)) });
-    return reported;
+    return [...new Set(reported)];
   };
   await expect.poll(blindSpots).toMatchObject([{ why: 'the node refuses the command' }]);
 });

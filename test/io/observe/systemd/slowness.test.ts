@@ -12,7 +12,7 @@ import { measureFlows } from '../../../../src/analyse/flows.ts';
 import { limitsBetween } from '../../../../src/analyse/limits.ts';
 import { parseCgroupFiles, parseProcessGroups } from '../../../../src/observe/processes/limits.ts';
 import { parseConnections } from '../../../../src/observe/sockets/connections.ts';
-import { WAIT_PARTS } from '../../../../src/observe/sockets/waits.ts';
+import { CONNECTIONS_PARTS } from '../../../../src/observe/sockets/tables.ts';
 import { missingToolReason } from '../../../helpers/tool.ts';
 
 /** Connects to a server that answers only `PING`, and exchanges one such message. */
@@ -32,7 +32,7 @@ const openConnection = async () => {
   });
   client.write('PING');
   await once(client, 'data');
-  const [file = '', ...args] = WAIT_PARTS.connections[0] ?? [];
+  const [file = '', ...args] = CONNECTIONS_PARTS.connections[0] ?? [];
   const connections = () => {
     // The test does not run in a unit, so its sockets are given one.
     const lines = `${execFileSync(file, [...args, `( sport = :${port} or dport = :${port} )`])}`

@@ -63,8 +63,7 @@ describe('snapshotCommand', () => {
     expect(snapshotCommand(['a.service', 'b\\x2dc.service'])).toBe(
       [
         'echo plasmatop:begin',
-        'cat /proc/uptime',
-        'cat /proc/sys/kernel/random/boot_id',
+        'cat /proc/uptime /proc/sys/kernel/random/boot_id',
         'echo plasmatop:manager',
         'systemctl show -p Version,SystemState,SoftRebootsCount,FinishTimestampMonotonic',
         'echo plasmatop:units',

@@ -103,7 +103,7 @@ it('a disk command counts as hanging only if it times out without output', () =>
     (path): DiskCommand => ({ part: 'disks', argv: [], path }),
   );
   const output = [
-    'time',
+    'begin',
     '10.9',
     'disks',
     'time',
@@ -116,7 +116,7 @@ it('a disk command counts as hanging only if it times out without output', () =>
     'time',
     '15.0',
   ]
-    .map((line) => (line === 'time' || line === 'disks' ? `plasmatop:${line}` : line))
+    .map((line) => (['begin', 'time', 'disks'].includes(line) ? `plasmatop:${line}` : line))
     .join('\n');
   expect(labelsOf(timedOutDiskCommands(output, commands))).toBe('/hangs');
 });

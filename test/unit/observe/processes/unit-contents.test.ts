@@ -1,20 +1,30 @@
 /** Tests the detection of what a restart would affect: the processes and sockets of a unit, and folders on tmpfs. */
+
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { parseParts } from '../../../../src/observe/collect/parts.ts';
 import { memoryFoldersIn } from '../../../../src/observe/host/shutdown.ts';
-import { CONTENTS_PARTS, parseContents } from '../../../../src/observe/processes/unit-contents.ts';
+import { parseProcesses } from '../../../../src/observe/processes/table.ts';
+import { contentsOf } from '../../../../src/observe/processes/unit-contents.ts';
+import { parseListeners } from '../../../../src/observe/sockets/tables.ts';
 import { makeUnit } from '../../diagnose/world.ts';
 
 /** From Debian 12, twelve seconds after a web page has launched a worker. */
 const OUTPUT = readFileSync(new URL('../../../fixtures/systemd/unit-contents.out', import.meta.url), 'utf8');
 
+/** The recording has the unit before the name of the program, and no memory. */
+const inOrderOfTable = (line: string): string =>
+  line.replace(/^( *\d+ +\d+ +\d+) (\S+) +(.*)$/u, '$1 0 $3 $2');
+
 /** Parses the output for these units, given as the main process id by unit name. */
-const parse = (mainPids: Readonly<Record<string, number>>, output = OUTPUT) =>
-  parseContents(
-    parseParts(output, CONTENTS_PARTS).parts,
+const parse = (mainPids: Readonly<Record<string, number>>, output = OUTPUT) => {
+  const { parts } = parseParts(output, { processes: [], sockets: [] });
+  return contentsOf(
+    parseProcesses(parts.processes.map(inOrderOfTable)),
+    parseListeners(parts.sockets),
     Object.entries(mainPids).map(([name, mainPid]) => makeUnit(name, { unit: `${name}.service`, mainPid })),
   );
+};
 
 it('finds the programs and sockets of each unit', () => {
   expect(parse({ 'php8.2-fpm': 46, 'postgresql@15-main': 134, containerd: 51 })).toMatchObject([

@@ -2,7 +2,8 @@
 
 import { expect, it } from 'vitest';
 import { newNodeAnalysis } from '../../../../src/analyse/analyse.ts';
-import { parseQueues, queuesCollector } from '../../../../src/observe/sockets/accept-queues.ts';
+import { queuesCollector, queuesOf } from '../../../../src/observe/sockets/accept-queues.ts';
+import { parseListeners } from '../../../../src/observe/sockets/tables.ts';
 
 it('finds the non-empty accept queues of watched units on ports and on Unix sockets', () => {
   const lines = [
@@ -12,7 +13,7 @@ it('finds the non-empty accept queues of watched units on ports and on Unix sock
     'tcp   LISTEN 0      511    0.0.0.0:8080    0.0.0.0:* ino:8424390 sk:2cdf0 cgroup:/system.slice/nginx.service <->',
     'tcp   LISTEN 4      128    0.0.0.0:8000    0.0.0.0:* ino:8424391 sk:2cdf1 cgroup:/system.slice/api.socket <->',
   ];
-  expect(parseQueues(lines, ['nginx.service', 'php8.2-fpm.service', 'api.service'])).toEqual([
+  expect(queuesOf(parseListeners(lines), ['nginx.service', 'php8.2-fpm.service', 'api.service'])).toEqual([
     { unit: 'api.service', socket: '8000', length: 4 },
     { unit: 'php8.2-fpm.service', socket: '/run/php/php8.2-fpm.sock', length: 21 },
   ]);

@@ -22,6 +22,7 @@ const namesAfter = async (firstLookup: object) => {
   const connection = {
     runLine: async () => exited(0, ONE_WAITING_CONNECTION),
     run: async () => lookups.shift(),
+    state: () => ({ state: 'up' }),
   };
   const collect = collectorOn(waitsCollector, connection, { units: ['app.service'] });
   const namesAt = async (ms: number) =>
