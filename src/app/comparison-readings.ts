@@ -2,6 +2,7 @@
 
 import type { RunnerOptions } from '../act/run/runner-options.ts';
 import type { Observation } from '../model/observation.ts';
+import { shellOn } from '../observe/collect/shell.ts';
 import { inspectionOf, inspectUnits } from '../observe/processes/inspect.ts';
 import { countPeers } from '../observe/sockets/peer-counts.ts';
 import { listConnections } from '../observe/sockets/sockets.ts';
@@ -37,7 +38,7 @@ export const comparisonReadings = ({
     const atMs = clock.now();
     const readings = [...new Set(nodes)].map(async (node) => {
       const connection = connections.connection(node);
-      const listed = connection && (await listConnections(connection, signal));
+      const listed = connection && (await listConnections(shellOn(connection, { signal })));
       return listed === undefined ? [] : [[node, listed] as const];
     });
     const byNode = new Map((await Promise.all(readings)).flat());

@@ -9,9 +9,11 @@
 import { isIP } from 'node:net';
 import type { Clock } from '../../lib/clock.ts';
 import { isUnreachable } from '../../model/checks/failures.ts';
+import { groupsOf } from '../../model/collections.ts';
 import type { ListeningSocket } from '../../model/diagnostics.ts';
 import type { CheckId, CheckTarget, NodeName } from '../../model/inventory.ts';
 import type { ProbeFailureKind, ProbeResult } from '../../model/observation.ts';
+import { type NodeShell, shellOn } from '../collect/shell.ts';
 import { listSockets } from '../sockets/sockets.ts';
 import type { SshForwarder } from './connect.ts';
 
@@ -21,26 +23,24 @@ import type { SshForwarder } from './connect.ts';
  */
 export type KnownRoutes = WeakMap<SshForwarder, { readonly address: string; readonly via: 'direct' | 'ssh' }>;
 
-type ConnectionLookup = (node: NodeName) => (SshForwarder & Parameters<typeof listSockets>[0]) | undefined;
+type ConnectionLookup = (node: NodeName) => (SshForwarder & Parameters<typeof shellOn>[0]) | undefined;
 type Probe = (target: CheckTarget) => Promise<ProbeResult>;
 
 const LOOPBACK = '127.0.0.1';
 /** A node is asked for its sockets at most this often, and has this long to answer. */
 const SOCKETS_MS = 3000;
+const SOCKETS_LIMITS = { timeoutMs: SOCKETS_MS, isShared: true };
 
 /**
  * Lists the TCP sockets that are bound to the first address of an interface. Further addresses may be floating ones, at
  * which another node would answer the check.
  */
-const socketsOnPrimaryAddresses = async (
-  ssh: NonNullable<ReturnType<ConnectionLookup>>,
-): Promise<readonly ListeningSocket[]> => {
-  const options = { timeoutMs: SOCKETS_MS, isShared: true };
-  const result = await ssh.run(['ip', '-o', 'addr', 'show', 'scope', 'global'], options);
-  const rows = [...(result.ok ? result.stdout : '').matchAll(/^(\d{1,9}: \S+ +inet6?) ([\da-f.:]+)/gmu)];
-  const rowsByInterface = Map.groupBy(rows, ([, interfaceAndFamily]) => interfaceAndFamily);
-  const primaryAddresses = [...rowsByInterface.values()].map(([firstRow]) => firstRow?.[2]);
-  const sockets = (await listSockets(ssh, options)) ?? [];
+const socketsOnPrimaryAddresses = async (shell: NodeShell): Promise<readonly ListeningSocket[]> => {
+  const stdout = await shell.stdout(['ip', '-o', 'addr', 'show', 'scope', 'global']);
+  const rows = stdout.matchAll(/^(\d{1,9}: \S+ +inet6?) ([\da-f.:]+)/gmu);
+  const rowsByInterface = groupsOf(rows, ([, interfaceAndFamily]) => interfaceAndFamily);
+  const primaryAddresses = rowsByInterface.map(([firstRow]) => firstRow[2]);
+  const sockets = (await listSockets(shell)) ?? [];
   return sockets.filter(
     ({ protocol, address }) => protocol === 'tcp' && address && primaryAddresses.includes(address),
   );
@@ -120,7 +120,7 @@ export const createRoutes = (knownRoutes: KnownRoutes, connectionTo: ConnectionL
     const ssh = connectionTo(node);
     const atMs = clock.monotonic();
     if (ssh && atMs - (socketCache.get(node)?.atMs ?? -Infinity) > SOCKETS_MS)
-      socketCache.set(node, { atMs, sockets: socketsOnPrimaryAddresses(ssh) });
+      socketCache.set(node, { atMs, sockets: socketsOnPrimaryAddresses(shellOn(ssh, SOCKETS_LIMITS)) });
     return (await socketCache.get(node)?.sockets)?.find((socket) => socket.port === port)?.address;
   };
 

@@ -67,6 +67,11 @@ export const shellOn = (
     key: connection.state as object,
     state: () => connection.state(),
     signal: defaults.signal ?? new AbortController().signal,
+    /** Resolves with the unsanitised output, whatever the exit code is. The text is empty if ssh fails. */
+    stdout: async (command: Command | string, options?: ShellOptions): Promise<string> => {
+      const result = await run(command, options);
+      return result.ok ? result.stdout : '';
+    },
     /** Resolves with the unsanitised output; with undefined unless the command succeeded and its output is whole. */
     lines: async (command: Command | string, options?: ShellOptions): Promise<Lines | undefined> => {
       const result = await run(command, options);

@@ -88,8 +88,8 @@ export const readContainerLogs = async (
     const batch = units.slice(first, first + CONTAINERS_PER_COMMAND);
     const args = [...limits, ...batch.flatMap((unit) => [containerName(unit), sinceOf?.(unit) ?? '0'])];
     const options = { timeoutMs: SCRIPT_TIMEOUT_MS, maxBytes: MAX_BYTES };
-    const result = await shell.run(scriptCommand(LOGS_SCRIPT, args), options);
-    const [, ...sections] = splitAtMarkers(result.ok ? result.stdout : '', ['log']);
+    const stdout = await shell.stdout(scriptCommand(LOGS_SCRIPT, args), options);
+    const [, ...sections] = splitAtMarkers(stdout, ['log']);
     for (const [index, unit] of batch.entries()) linesByUnit.set(unit, sections[index]?.lines);
   }
   const records = [...linesByUnit].flatMap(([unit, unitLines = []]) =>

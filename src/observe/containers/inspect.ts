@@ -275,11 +275,11 @@ export const inspectContainers = async (
   shell: NodeShell,
   units: readonly UnitName[] = [],
 ): Promise<DockerReading> => {
-  const result = await shell.run(scriptCommand(INSPECT_SCRIPT, units.map(containerName)), {
+  const stdout = await shell.stdout(scriptCommand(INSPECT_SCRIPT, units.map(containerName)), {
     timeoutMs: SCRIPT_TIMEOUT_MS,
     maxBytes: 8 * 1024 ** 2,
   });
-  return parseInspection(result.ok ? result.stdout : '');
+  return parseInspection(stdout);
 };
 
 /** Compose creates the successor of a container under such a name, and renames it once the old one is removed. */

@@ -4,8 +4,7 @@
  */
 
 import type { ContainerFacts } from '../../model/container-schema.ts';
-import type { Command, Lines } from '../collect/parts.ts';
-import { linesOf } from '../collect/parts.ts';
+import { type Command, type Lines, linesOf } from '../collect/parts.ts';
 import type { NodeShell } from '../collect/shell.ts';
 import type { Container } from './inspect.ts';
 
@@ -81,9 +80,9 @@ export const createUnservedReader = () => {
     const candidates = containers.filter(
       (one) => one.status === 'running' && forwardedPorts(one).length > 0 && !hasServed(one),
     );
-    const result =
-      candidates.length > 0 ? await shell.run(listenersCommand(candidates.map(({ pid }) => pid))) : undefined;
-    const listenersByPid = parseListeners(linesOf(result?.ok ? result.stdout : ''));
+    const pids = candidates.map(({ pid }) => pid);
+    const stdout = pids.length > 0 ? await shell.stdout(listenersCommand(pids)) : '';
+    const listenersByPid = parseListeners(linesOf(stdout));
     for (const container of candidates) {
       const listeners = listenersByPid.get(container.pid);
       if (listeners !== undefined) note(container, unservedPort(container, listeners), nowMs);

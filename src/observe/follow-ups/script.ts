@@ -91,9 +91,9 @@ export const ask = async (shell: NodeShell, questions: readonly Question[]): Pro
   );
   if (byKey.size === 0) return () => undefined;
   const command = scriptCommand(FOLLOW_UP_SCRIPT, [...byKey.values()].flat());
-  const result = await shell.run(command, { timeoutMs: SCRIPT_TIMEOUT_MS });
+  const stdout = await shell.stdout(command, { timeoutMs: SCRIPT_TIMEOUT_MS });
   // An answer is complete only if a marker follows it.
-  const sections = splitAtMarkers(result.ok ? result.stdout : '', ['answer', 'end']).slice(1, -1);
+  const sections = splitAtMarkers(stdout, ['answer', 'end']).slice(1, -1);
   // A further marker can come only from a name on the node, and would shift the answers.
   if (sections.length > byKey.size) return () => undefined;
   const answers = new Map([...byKey.keys()].map((key, index) => [key, sections[index]?.lines]));

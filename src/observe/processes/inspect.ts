@@ -74,11 +74,10 @@ export const inspectUnits = async (
   { signal, sudo }: { readonly signal: AbortSignal; readonly sudo: boolean },
 ): Promise<RawInspection> => {
   const shell = shellOn(connection, { signal });
-  const readSockets = () => listSockets(connection, { timeoutMs: 8000, signal });
-  const sockets = await readSockets();
+  const sockets = await listSockets(shell);
   const records = await queryJournal(shell, { ...LOG_QUERY, units, sudo });
   // A resolver opens a short-lived UDP socket for each query, so a UDP port counts only if it is listed twice.
-  const secondPorts = new Set((await readSockets())?.map(({ port }) => port));
+  const secondPorts = new Set((await listSockets(shell))?.map(({ port }) => port));
   const psCommand = ['ps', '-ww', '-o', 'pid,args', '-p', `${mainPid}`, '--ppid', `${mainPid}`];
   const result = mainPid ? await shell.run(psCommand) : undefined;
   const rows = result?.ok && !result.truncated ? [...result.stdout.matchAll(/^ {0,9}(\d{1,9}) (.+)/gmu)] : [];

@@ -4,8 +4,7 @@
  */
 
 import type { LiveServer } from '../../model/backends.ts';
-import type { Command } from '../collect/parts.ts';
-import { linesOf } from '../collect/parts.ts';
+import { type Command, linesOf } from '../collect/parts.ts';
 import type { NodeShell } from '../collect/shell.ts';
 import { asRoot, type RootAccess } from '../sudo/as-root.ts';
 
@@ -90,8 +89,7 @@ export type RuntimeServer = LiveServer & {
 };
 
 /** Parses the responses to `show servers state` and `show stat`. A server that is not in both is left out. */
-const parseServers = (output: string): readonly RuntimeServer[] => {
-  const lines = linesOf(output);
+const parseServers = (lines: readonly string[]): readonly RuntimeServer[] => {
   const stats = new Map(
     rowsOf(lines, 'pxname', ',').map((row) => [`${row('pxname')}/${row('svname')}`, row]),
   );
@@ -120,8 +118,7 @@ export const queryServers = async (
   change?: string,
 ): Promise<readonly RuntimeServer[] | undefined> => {
   const input = `${[...(change ? [change] : []), 'show servers state', 'show stat -1 4 -1'].join('; ')}\n`;
-  const result = await shell.run(client, { input, maxBytes: MAX_OUTPUT_BYTES });
-  const servers = result.ok && result.exitCode === 0 && !result.truncated ? parseServers(result.stdout) : [];
+  const servers = parseServers((await shell.lines(client, { input, maxBytes: MAX_OUTPUT_BYTES })) ?? []);
   return servers.length === 0 ? undefined : servers;
 };
 

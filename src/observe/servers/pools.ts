@@ -43,8 +43,8 @@ const withResolvedHosts = async (shell: NodeShell, pools: readonly Pool[]): Prom
   const hosts = new Set(pools.flatMap(({ servers }) => servers.flatMap((server) => server.hosts)));
   const names = [...hosts].filter((host) => HOST.test(host) && isIP(host) === 0).slice(0, MAX_LOOKUPS);
   if (names.length === 0) return pools;
-  const result = await shell.run(withKillTimeout(LOOKUP_SECONDS, 'getent', 'hosts', ...names));
-  const rows = linesOf(result.ok ? result.stdout : '')
+  const stdout = await shell.stdout(withKillTimeout(LOOKUP_SECONDS, 'getent', 'hosts', ...names));
+  const rows = linesOf(stdout)
     .slice(0, 2 * MAX_LOOKUPS)
     .map((line) => line.split(/\s+/u, 10).filter((word) => HOST.test(word)));
   // The resolver may have appended a search domain.

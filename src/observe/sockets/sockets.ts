@@ -1,8 +1,8 @@
 /** Lists the sockets of a node, and parses the tables that `ss -n` prints. */
 import { isIP } from 'node:net';
 import type { ListeningSocket } from '../../model/diagnostics.ts';
-import { type Lines, linesOf } from '../collect/parts.ts';
-import type { RunOptions, SshConnection } from '../ssh/types.ts';
+import type { Lines } from '../collect/parts.ts';
+import type { NodeShell } from '../collect/shell.ts';
 
 const LINE_CHARS = 2000;
 const NUMBER = /^\d{1,10}$/u;
@@ -53,11 +53,9 @@ export const parseSocketTable = (lines: Lines): readonly SocketRow[] =>
 export const LISTENING_COMMAND = ['ss', '-n', '-l', '-t', '-u', '-e'];
 
 /** Lists the listening sockets of a node; undefined if `ss` gives no answer. Never rejects. */
-export const listSockets = async (connection: Pick<SshConnection, 'run'>, options: RunOptions) => {
-  const result = await connection.run(LISTENING_COMMAND, options);
-  return result.ok && result.exitCode === 0 && !result.truncated
-    ? socketsIn(linesOf(result.stdout))
-    : undefined;
+export const listSockets = async (shell: NodeShell) => {
+  const lines = await shell.lines(LISTENING_COMMAND);
+  return lines && socketsIn(lines);
 };
 
 /** The innermost unit in the path of a control group. */
@@ -87,13 +85,10 @@ const CONNECTIONS_COMMAND = 'ss -H -n -t -e state established'.split(' ');
 const CONNECTIONS_LIMITS = { timeoutMs: 8000, maxBytes: 16 * 1024 ** 2 };
 
 /** Lists the connections of a node's units; undefined if `ss` gives no complete answer. Never rejects. */
-export const listConnections = async (
-  connection: Pick<SshConnection, 'run'>,
-  signal: AbortSignal,
-): Promise<readonly UnitConnection[] | undefined> => {
-  const result = await connection.run(CONNECTIONS_COMMAND, { ...CONNECTIONS_LIMITS, signal });
-  if (!result.ok || result.exitCode !== 0 || result.truncated) return undefined;
-  return parseSocketTable(linesOf(result.stdout)).flatMap(({ local, peer, detail }) => {
+export const listConnections = async (shell: NodeShell): Promise<readonly UnitConnection[] | undefined> => {
+  const lines = await shell.lines(CONNECTIONS_COMMAND, CONNECTIONS_LIMITS);
+  if (lines === undefined) return undefined;
+  return parseSocketTable(lines).flatMap(({ local, peer, detail }) => {
     const unit = unitOfCgroup(detail('cgroup'));
     return unit && peer
       ? { unit, local: `${local.host} ${local.port}`, remote: `${peer.host} ${peer.port}` }

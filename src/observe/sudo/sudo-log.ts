@@ -40,8 +40,8 @@ export const readSudoLog = async (shell: NodeShell, query: JournalQuery) => {
   const records = await queryJournal(shell, { ...query, fields, matches });
   if (records === undefined) return undefined;
   const uids = sudoWriterIds(records);
-  const accounts = uids.length > 0 ? await shell.run(accountsCommand(uids)) : undefined;
-  return withoutForgedSudo(records, accounts?.ok ? accounts.stdout : '');
+  const accounts = uids.length > 0 ? await shell.stdout(accountsCommand(uids)) : '';
+  return withoutForgedSudo(records, accounts);
 };
 
 /**

@@ -175,8 +175,8 @@ export const readUnitSettings = async (
   for (const [unit, settings] of settingsByUnit) {
     const scopePattern = WORKLOAD_SCOPES.get(unit);
     if (scopePattern === undefined) continue;
-    const result = await run.shell.run(showCommand({}, [scopePattern]));
-    const scopes = linesOf(result.ok ? result.stdout : '').flatMap((line) => parseBlocks({}, [line]));
+    const stdout = await run.shell.stdout(showCommand({}, [scopePattern]));
+    const scopes = linesOf(stdout).flatMap((line) => parseBlocks({}, [line]));
     settingsByUnit.set(unit, { ...settings, workloads: scopes.flatMap(({ id }) => valuesIn(id)).toSorted() });
   }
   return [...settingsByUnit.values()];

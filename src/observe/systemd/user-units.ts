@@ -48,8 +48,8 @@ export const parseUserUnits = (stdout: string, units: readonly UnitName[]): read
 
 /** Reads the facts of user units. A failure makes them `unreadable`, and does not affect the rest of the snapshot. */
 export const readUserUnits = async (shell: NodeShell, units: readonly UnitName[]) => {
-  const result = await shell.run(remoteCommand(['sh', '-c', SCRIPT, 'sh', ...units.map(systemdName)]));
-  return parseUserUnits(result.ok ? result.stdout : '', units);
+  const stdout = await shell.stdout(remoteCommand(['sh', '-c', SCRIPT, 'sh', ...units.map(systemdName)]));
+  return parseUserUnits(stdout, units);
 };
 
 /** Every account may list the lingering accounts, whose systemd runs without a login; see loginctl(1). */
