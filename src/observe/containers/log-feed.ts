@@ -10,7 +10,7 @@ import { withShortTraces } from '../../logs/records.ts';
 import type { LogObservation, UnitFacts } from '../../model/observation.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { shellOn } from '../collect/shell.ts';
-import { entriesOf } from '../journal/journal-line.ts';
+import { logLinesOf } from '../journal/journal-line.ts';
 import type { SshConnection } from '../ssh/types.ts';
 import { createLogCursor } from './container-logs.ts';
 
@@ -65,7 +65,7 @@ export const pollContainerLogs = async (options: LogFeedOptions): Promise<void> 
   const read = async (due: readonly UnitFacts[]): Promise<void> => {
     const units = due.map(({ unit }) => unit);
     const { records } = await readNewLines(shellOn(connection, { signal, isShared: true }), units);
-    const lines = entriesOf(records.toReversed(), new Set(units)).map(({ line }) => line);
+    const lines = logLinesOf(records, units);
     const atMs = clock.monotonic();
     for (const facts of due) {
       const last = lastReadings.get(facts.unit);

@@ -6,7 +6,7 @@ import type { NodeUnits } from '../../model/observation.ts';
 import { isSystemUnit } from '../../model/topology/service-units.ts';
 import { elapsedOnNode, isInactive, unitIn } from '../../model/unit-state.ts';
 import { type CollectorRun, defineCollector } from '../collect/collector.ts';
-import { entriesOf } from '../journal/journal-line.ts';
+import { logLinesOf } from '../journal/journal-line.ts';
 import { queryJournal } from '../journal/journal-query.ts';
 import {
   accountIn,
@@ -119,7 +119,7 @@ const readFailedRequirement = async (
   const unit = start?.settings.requires.find((required) => failedUnits.includes(required));
   if (unit === undefined || !isInactive(unitIn(snapshot, name))) return undefined;
   const records = await queryJournal(shell, { units: [unit], lines: 20, boot: 0 });
-  const lines = entriesOf(records ?? [], new Set([unit])).map(({ line }) => line);
+  const lines = logLinesOf(records ?? [], [unit]).toReversed();
   // mount(8) ends with a line of advice.
   return { unit, error: lines.find(({ from, text }) => from === 'unit' && !text.includes('dmesg'))?.text };
 };

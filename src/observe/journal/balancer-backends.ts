@@ -12,7 +12,6 @@ import {
   newBalancerLog,
   STATE_PRIORITIES,
 } from '../../logs/backend-events.ts';
-import type { JournalRecord } from '../../logs/journal-record.ts';
 import type { LoggedDrain, Pool } from '../../model/backends.ts';
 import { isBackendTable } from '../../model/checks/kinds.ts';
 import { serviceByUnit } from '../../model/topology/graph.ts';
@@ -20,12 +19,11 @@ import type { UnitName } from '../../model/topology.ts';
 import { isUp } from '../../model/unit-state.ts';
 import { type CollectorRun, defineCollector } from '../collect/collector.ts';
 import { readConfiguredPools } from '../servers/pools.ts';
+import { type JournalPosition, takeNewRecords, unreadSpanMs } from './journal-position.ts';
 import { runJournalctl } from './journal-query.ts';
 import { explainSearch, SEARCH_LIMITS, SEARCH_TIMED_OUT, searchCommand } from './journal-search.ts';
 
 const MAX_ENTRIES = 3000;
-/** Each query overlaps the one before by this much, ms. */
-const OVERLAP_MS = 5000;
 const WHOLE_RUN_MS = 10 * 365 * 86_400_000;
 /**
  * Matches a line that begins with a word, which may be in brackets, and so leaves requests on the node. The pattern has
@@ -38,14 +36,9 @@ const INCOMPLETE_HISTORY = {
   remedy: 'reload HAProxy, or give it a stats page',
 };
 
-/**
- * The parsed log and the read position for one run of a balancer. `queriedMs` is when the last query began, monotonic
- * ms. `cursor` identifies the newest entry that was added.
- */
-type Reader = {
+/** The parsed log and the read position for one run of a balancer. */
+type Reader = JournalPosition & {
   readonly log: BalancerLog;
-  queriedMs?: number;
-  cursor?: unknown;
   feed?: FeedPosition;
   /** The configured pools, as they were read for this worker at this monotonic time, ms. */
   configuration?: { readonly worker?: string; readonly readMs: number; readonly pools?: readonly Pool[] };
@@ -93,38 +86,29 @@ export const backendsCommand = (invocation: string, withinMs: number): readonly 
   return searchCommand({ pattern: STARTS_WITH_WORD, withinMs, lines: MAX_ENTRIES, boot: 0, matches }, []);
 };
 
-const addRecord = ({ snapshot, clock }: CollectorRun, log: BalancerLog, record: JournalRecord): void => {
-  const { fields, atMs, monotonicUs } = record;
-  if (typeof fields.MESSAGE !== 'string') return;
-  // The node's wall clock may be wrong, so it is used only where the node has not reported its uptime.
-  const bootMs = snapshot?.monotonicMs && snapshot.atMs - snapshot.monotonicMs;
-  const consoleTimeMs = bootMs && monotonicUs ? Math.round(bootMs + monotonicUs / 1000) : atMs;
-  addBalancerEntry(log, {
-    text: fields.MESSAGE.trimEnd(),
-    pid: `${fields._PID}`,
-    isSyslog: fields._TRANSPORT === 'syslog',
-    priority: Number(fields.PRIORITY),
-    atMs: Math.min(consoleTimeMs, clock.now()),
-  });
-};
-
 /** Adds the entries since the last call. Resolves with the reason if the journal could not be read. */
 const readNewEntries = async (run: CollectorRun, invocation: string, reader: Reader) => {
   const queriedMs = run.clock.monotonic();
-  const withinMs = reader.queriedMs === undefined ? WHOLE_RUN_MS : queriedMs - reader.queriedMs + OVERLAP_MS;
+  const withinMs = unreadSpanMs(reader, queriedMs) ?? WHOLE_RUN_MS;
   const options = { ...SEARCH_LIMITS, sudo: false, explain: explainSearch };
   const { records, problem } = await runJournalctl(run.shell, backendsCommand(invocation, withinMs), options);
   // A search that has run out of time is not repeated. Its records are the newest, so they are still true.
   if (problem !== undefined && problem.detail !== SEARCH_TIMED_OUT.detail) return problem;
-  const cursorIndex = records.findIndex(({ fields }) => fields.__CURSOR === reader.cursor);
+  const newRecords = takeNewRecords(run, reader, records, queriedMs);
   const isTruncated = problem !== undefined || records.length > MAX_ENTRIES;
-  const hasGap = isTruncated && cursorIndex < 0;
+  const hasGap = isTruncated && newRecords.length === records.length;
   // After a gap, any server may have come back unnoticed, so everything known so far is forgotten.
   if (hasGap) Object.assign(reader.log, newBalancerLog(), { current: undefined, loading: undefined });
-  const newRecords = records.slice(0, cursorIndex < 0 ? undefined : cursorIndex);
-  for (const record of newRecords.toReversed()) addRecord(run, reader.log, record);
-  reader.queriedMs = queriedMs;
-  reader.cursor = records[0]?.fields.__CURSOR ?? reader.cursor;
+  for (const { fields, atMs } of newRecords) {
+    if (typeof fields.MESSAGE !== 'string') continue;
+    addBalancerEntry(reader.log, {
+      text: fields.MESSAGE.trimEnd(),
+      pid: `${fields._PID}`,
+      isSyslog: fields._TRANSPORT === 'syslog',
+      priority: Number(fields.PRIORITY),
+      atMs,
+    });
+  }
   return undefined;
 };
 

@@ -157,6 +157,10 @@ export const entryOf = (
 export const entriesOf = (records: readonly JournalRecord[], units: UnitSet, textChars?: number) =>
   records.flatMap((record) => entryOf(record, units, textChars) ?? []);
 
+/** Converts records, which are newest first, to the lines of these units, oldest first. */
+export const logLinesOf = (records: readonly JournalRecord[], units: readonly UnitName[]): LogLine[] =>
+  entriesOf(records.toReversed(), new Set(units)).map(({ line }) => line);
+
 /** Applies `entryOf` to one line of `journalctl -o json`. */
 export const parseJournalLine = (line: string, units: UnitSet, textChars?: number) => {
   const record = parseRecord(line);

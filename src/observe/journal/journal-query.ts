@@ -116,6 +116,13 @@ const newestFirst = (...lists: readonly (readonly JournalRecord[])[]): readonly 
     ? lists.flat().sort((a, b) => b.atUs - a.atUs)
     : lists.flat();
 
+/** Reads the logs of containers within the time range and the line limit of a query. Never rejects. */
+export const queryContainerLogs = (shell: NodeShell, units: readonly UnitName[], query: JournalQuery) => {
+  const { withinMs, untilMs, lines = MAX_LOG_DEPTH } = query;
+  const sinceOf = () => (withinMs === undefined ? undefined : `${Math.ceil(withinMs / 1000)}s`);
+  return readContainerLogs(shell, units, { lines, untilMs, sinceOf });
+};
+
 /**
  * Resolves with the records, newest first; with undefined if the journal could not be read. For a container, they are
  * the lines of its log, to which `lines` applies separately. Never rejects.
@@ -125,9 +132,7 @@ export const queryJournal = async (shell: NodeShell, query: JournalQuery) => {
   const { containers, journalUnits, needsJournal } = logSourcesOf(query.units);
   const journalRecords = needsJournal ? await queryJournalctl(shell, { ...query, units: journalUnits }) : [];
   if (containers.length === 0) return journalRecords;
-  const { withinMs, untilMs, lines = MAX_LOG_DEPTH } = query;
-  const sinceOf = () => (withinMs === undefined ? undefined : `${Math.ceil(withinMs / 1000)}s`);
-  const { records, problem } = await readContainerLogs(shell, containers, { lines, untilMs, sinceOf });
+  const { records, problem } = await queryContainerLogs(shell, containers, query);
   if (problem !== undefined) shell.reportBlindSpot({ why: problem.detail, remedy: problem.remedy });
   return journalRecords || records.length > 0 ? newestFirst(journalRecords ?? [], records) : undefined;
 };

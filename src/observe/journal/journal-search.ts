@@ -7,11 +7,17 @@ import type { NodeName } from '../../model/inventory.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { EXIT_REFUSED } from '../collect/blind-spots.ts';
 import { type NodeShell, shellOn } from '../collect/shell.ts';
-import { MAX_LOG_DEPTH, readContainerLogs } from '../containers/container-logs.ts';
+import { MAX_LOG_DEPTH } from '../containers/container-logs.ts';
 import type { LogOwners } from '../files/finder.ts';
 import { searchFiles } from '../files/read-lines.ts';
 import { entriesOf, JOURNAL_FIELDS, VIEW_CHARS } from './journal-line.ts';
-import { logSourcesOf, problemOfJournalctl, queryCommand, runJournalctl } from './journal-query.ts';
+import {
+  logSourcesOf,
+  problemOfJournalctl,
+  queryCommand,
+  queryContainerLogs,
+  runJournalctl,
+} from './journal-query.ts';
 import { type JournalRequest, type JournalSelection, NO_JOURNAL_PERMISSION } from './journalctl.ts';
 
 const MAX_CONCURRENT_NODES = 8;
@@ -84,29 +90,17 @@ export const tolerantPattern = (pattern: string): string =>
 
 /** The command for a search. Without units, it searches the whole journal. */
 export const searchCommand = (
-  {
-    pattern,
-    withinMs,
-    untilMs,
-    lines,
-    boot,
-    priority,
-    matches,
-  }: JournalSearch & Pick<JournalSelection, 'matches'>,
+  { pattern, lines, ...selection }: JournalSearch & Pick<JournalSelection, 'matches'>,
   units: LogPart['units'],
 ): readonly string[] => [
   // sudo passes TERM on, but not KILL.
   ...['timeout', '-s', 'TERM', String(TIME_LIMIT_S)],
   // One extra line shows whether matches were left out. Without --reverse, older versions search only the last --lines.
   ...queryCommand({
-    withinMs,
-    untilMs,
+    ...selection,
     lines: lines + 1,
     fields: [...JOURNAL_FIELDS, '_TRANSPORT', 'SYSLOG_IDENTIFIER'],
-    boot,
-    priority,
     units,
-    matches,
   }),
   // By itself, journalctl respects case as soon as the pattern has a capital: "OOM" would miss "oom-kill".
   '--case-sensitive=false',
@@ -166,12 +160,7 @@ const fileSearchProblem = (result: Awaited<ReturnType<typeof searchFiles>> | und
 /** Searches the newest lines of containers. Docker cannot search, so this is done here, in JavaScript's syntax. */
 const searchContainers = async (shell: NodeShell, units: LogPart['units'], search: JournalSearch) => {
   const { pattern, withinMs, untilMs, priority = 7 } = search;
-  const sinceOf = () => `${Math.ceil(withinMs / 1000)}s`;
-  const { records, problem } = await readContainerLogs(shell, units, {
-    lines: MAX_LOG_DEPTH,
-    untilMs,
-    sinceOf,
-  });
+  const { records, problem } = await queryContainerLogs(shell, units, { withinMs, untilMs });
   const matches = tryRead(() => {
     const regex = new RegExp(pattern, 'i');
     const entries = entriesOf(records, new Set(units), VIEW_CHARS);

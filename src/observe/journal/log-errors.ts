@@ -13,9 +13,8 @@ import { otherAccountUnits, serviceByUnit } from '../../model/topology/graph.ts'
 import type { UnitName } from '../../model/topology.ts';
 import { resolveUnitAliases } from '../../model/unit-state.ts';
 import type { BlindSpotReason } from '../collect/blind-spots.ts';
-import type { CollectorRun } from '../collect/collector.ts';
-import { defineCollector } from '../collect/collector.ts';
-import { entriesOf } from './journal-line.ts';
+import { type CollectorRun, defineCollector } from '../collect/collector.ts';
+import { logLinesOf } from './journal-line.ts';
 import { type JournalQuery, newestOfEach, queryJournal } from './journal-query.ts';
 import { readJournalSummary } from './journal-summary.ts';
 import { withUserManagers } from './journalctl.ts';
@@ -53,8 +52,8 @@ const readHistory = async (query: Query, units: readonly UnitName[], nowMs: numb
     const records = await query({ units, withinMs: 7 * NEW_NORMAL_MS.error, untilMs, lines: SAMPLE_LINES });
     if (records === undefined) return undefined;
     if (oldestMs && untilMs) unread.push({ fromMs: untilMs, toMs: oldestMs });
-    const sample = entriesOf(records, new Set(units)).map(({ line }) => line);
-    lines.unshift(...sample.toReversed());
+    const sample = logLinesOf(records, units);
+    lines.unshift(...sample);
     // A sample may also be cut by its size in bytes, so only a much shorter one shows that no older lines exist.
     const hasReachedStart = sample.length < SAMPLE_LINES / 2;
     if (hasReachedStart) break;

@@ -17,7 +17,7 @@ import { type LogFinderCache, logOwners } from '../files/finder.ts';
 import { type FileCursor, readFiles } from '../files/read-lines.ts';
 import { unhealthyUnits } from '../systemd/unit-details.ts';
 import { runState } from '../systemd/unit-signals.ts';
-import { entriesOf } from './journal-line.ts';
+import { entriesOf, logLinesOf } from './journal-line.ts';
 import { type JournalQuery, newestOfEach, queryJournal } from './journal-query.ts';
 
 const MAX_SAMPLED_UNITS = 8;
@@ -47,13 +47,11 @@ const containerExcerptOf = (
   records: readonly JournalRecord[],
   unit: UnitFacts,
   bootMs: number,
-): LogExcerpt['journal'] => {
-  const lines = entriesOf(records.toReversed(), new Set([unit.unit])).map(({ line }) => line);
-  return withContainerRuns(lines, unit).map((line) => ({
+): LogExcerpt['journal'] =>
+  withContainerRuns(logLinesOf(records, [unit.unit]), unit).map((line) => ({
     line,
     uptimeMs: line.atMs > bootMs ? line.atMs - bootMs : undefined,
   }));
-};
 
 export const logSamplesCollector = defineCollector({
   name: 'logSamples',

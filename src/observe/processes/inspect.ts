@@ -11,7 +11,7 @@ import { withInvocations } from '../../model/invocations.ts';
 import type { LogLine } from '../../model/observation.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { shellOn } from '../collect/shell.ts';
-import { entriesOf } from '../journal/journal-line.ts';
+import { logLinesOf } from '../journal/journal-line.ts';
 import { queryJournal } from '../journal/journal-query.ts';
 import { listSockets } from '../sockets/sockets.ts';
 import type { SshConnection } from '../ssh/types.ts';
@@ -84,10 +84,6 @@ export const inspectUnits = async (
   return {
     processes: new Map(rows.map(([, pid, args = '']) => [Number(pid), args])),
     sockets: sockets?.filter(({ protocol, port }) => protocol === 'tcp' || secondPorts.has(port)),
-    lines:
-      records &&
-      entriesOf(records, new Set(units))
-        .map(({ line }) => line)
-        .toReversed(),
+    lines: records && logLinesOf(records, units),
   };
 };

@@ -8,22 +8,17 @@ import { isContainer } from '../../model/containers.ts';
 import { checkedContainer, type Program } from '../../model/unit-internals.ts';
 import { isGenerated, isUnreadable, isUp } from '../../model/unit-state.ts';
 import { type CollectorRun, defineCollector } from '../collect/collector.ts';
+import { type JournalPosition, takeNewRecords, unreadSpanMs } from '../journal/journal-position.ts';
 import { type JournalQuery, queryJournal } from '../journal/journal-query.ts';
 import { raw, showUnits } from '../systemd/properties.ts';
 import { readProcesses } from './table.ts';
 
 const MAX_ENTRIES = 2000;
 const PODMAN_SEARCH_MS = 300_000;
-/** Each query overlaps the one before by this much, ms. */
-const OVERLAP_MS = 5000;
 
-/** The read position and the program histories of one log. */
-type ManagerLog = {
+/** The read position and the program histories of one log. For a file, `cursor` is its last line. */
+type ManagerLog = JournalPosition & {
   readonly histories: ProgramHistories;
-  /** When the last query began, monotonic ms. */
-  queriedMs?: number;
-  /** The cursor of the newest journal entry, or the last line of a file. */
-  position?: unknown;
   /** The `PIDFile=` of pm2's unit, which is in the same folder as its log. */
   pidFile?: string;
   /** The programs of Docker's containers, by their short ids. */
@@ -74,23 +69,14 @@ const withProgramName = (program: Program, { programNames }: ManagerLog): Progra
 
 /** Adds the journal entries since the last call to `log`. Each entry becomes a line of the values of `query.fields`. */
 const readJournal = async (run: CollectorRun, manager: Manager, log: ManagerLog, query: JournalQuery) => {
-  const { shell, clock, snapshot } = run;
-  const queriedMs = clock.monotonic();
-  const withinMs = log.queriedMs === undefined ? undefined : queriedMs - log.queriedMs + OVERLAP_MS;
-  const records = await queryJournal(shell, { ...query, boot: 0, withinMs, lines: MAX_ENTRIES });
+  const queriedMs = run.clock.monotonic();
+  const withinMs = unreadSpanMs(log, queriedMs);
+  const records = await queryJournal(run.shell, { ...query, boot: 0, withinMs, lines: MAX_ENTRIES });
   if (records === undefined) return;
-  // The node's wall clock may be wrong, so it is used only where the node has not reported its uptime.
-  const bootMs = snapshot?.monotonicMs && snapshot.atMs - snapshot.monotonicMs;
-  const cursorIndex = records.findIndex(({ fields }) => fields.__CURSOR === log.position);
-  for (const { fields, atMs, monotonicUs } of records
-    .slice(0, cursorIndex < 0 ? undefined : cursorIndex)
-    .toReversed()) {
+  for (const { fields, atMs } of takeNewRecords(run, log, records, queriedMs)) {
     const line = query.fields?.map((name) => (typeof fields[name] === 'string' ? fields[name] : '')) ?? [];
-    const consoleTimeMs = bootMs && monotonicUs ? Math.round(bootMs + monotonicUs / 1000) : atMs;
-    addLine(log.histories, manager, line.join(' '), Math.min(consoleTimeMs, clock.now()));
+    addLine(log.histories, manager, line.join(' '), atMs);
   }
-  log.queriedMs = queriedMs;
-  log.position = records[0]?.fields.__CURSOR ?? log.position;
 };
 
 /**
@@ -108,9 +94,9 @@ const readPm2File = async ({ shell, clock }: CollectorRun, log: ManagerLog, path
   if (status !== 'complete') return;
   const localMs = (text = ''): number => Date.parse(`${text.slice(0, 19)}Z`) || 0;
   const aheadMs = localMs(parts.now[0]) - clock.now();
-  for (const line of parts.lines.slice(parts.lines.lastIndexOf(`${log.position}`) + 1))
+  for (const line of parts.lines.slice(parts.lines.lastIndexOf(`${log.cursor}`) + 1))
     addLine(log.histories, 'pm2', line, localMs(line) - aheadMs);
-  log.position = parts.lines.findLast(Boolean);
+  log.cursor = parts.lines.findLast(Boolean);
 };
 
 /** Reads the log of the process manager that runs as `unit`, and reports its blind spots. */
@@ -133,7 +119,7 @@ const readManager = async (
   const query = { fields: ['MESSAGE'], matches: [`_SYSTEMD_INVOCATION_ID=${invocation}`] };
   await (path ? readPm2File(run, log, path) : readJournal(run, manager, log, query));
   const remedy = path ? `let the ssh account read ${path}` : 'let it log to the journal, and read that';
-  if (log.position === undefined)
+  if (log.cursor === undefined)
     shell.reportBlindSpot({ subject: `the programs of ${manager}`, why: 'its log cannot be read', remedy });
 };
 
