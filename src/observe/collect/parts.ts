@@ -15,6 +15,10 @@ const LINES_MAX = 100_000;
 /** Splits also at CRLF, which a terminal or a proxy may have inserted. An output with too many lines lacks its end. */
 export const linesOf = (text: string): string[] => text.split(/\r?\n/u, LINES_MAX);
 
+/** The first group of the pattern, from each line that matches. */
+export const capturesIn = (lines: Lines, pattern: RegExp): string[] =>
+  lines.flatMap((line) => pattern.exec(line)?.[1] ?? []);
+
 /** The line that the node prints before the part of this name. */
 export const marker = (name: string): string => `plasmatop:${name}`;
 

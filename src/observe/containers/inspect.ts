@@ -11,6 +11,7 @@ import { type Lines, marker, splitAtMarkers } from '../collect/parts.ts';
 import { SCRIPT_TIMEOUT_MS, scriptCommand } from '../collect/scripts.ts';
 import type { NodeShell } from '../collect/shell.ts';
 import { asOneLine } from '../files/awk-programs.ts';
+import { baseName } from '../software/unit-files.ts';
 import { DOCKER, DOCKER_RUNS, MAY_USE_DOCKER } from './docker.ts';
 
 /** A port of the node that Docker forwards to the port `target` of a container. */
@@ -148,7 +149,6 @@ type Json = Readonly<Record<string, unknown>>;
 const textOf = (value: unknown, maxChars = NAME_CHARS): string =>
   typeof value === 'string' ? sanitiseLine(value, maxChars) : '';
 const countOf = (value: unknown): number => (Number.isSafeInteger(value) ? Math.max(0, Number(value)) : 0);
-const lastPart = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
 
 /** Docker writes the year 1 for an event that has not occurred. */
 const timeOf = (value: unknown): number | undefined => {
@@ -223,8 +223,8 @@ const containerOf = (json: Json, usageLines: Lines): Container | [] => {
   return {
     unit,
     id,
-    image: lastPart(textOf(json.image, MESSAGE_CHARS).replace(/@.*/u, '')).replace(/:.*/u, ''),
-    program: lastPart(textOf(json.path)),
+    image: baseName(textOf(json.image, MESSAGE_CHARS).replace(/@.*/u, '')).replace(/:.*/u, ''),
+    program: baseName(textOf(json.path)),
     hasArguments: json.argumentCount !== 0,
     status: textOf(json.status),
     pid: countOf(json.pid),

@@ -9,8 +9,7 @@ import { groupsOf } from '../../model/collections.ts';
 import { sanitiseLine, sanitiseMessage } from '../../model/text/sanitise.ts';
 import { linesOf } from '../collect/parts.ts';
 import type { NodeShell } from '../collect/shell.ts';
-import type { SocketRow } from '../sockets/sockets.ts';
-import { LISTENING_COMMAND, parseSocketTable, socketsIn } from '../sockets/sockets.ts';
+import { LISTENING_COMMAND, parseSocketTable, type SocketRow, socketsIn } from '../sockets/sockets.ts';
 
 export const LIST_PROCESSES = ['ps', '-e', '--width', '800', '-o', 'pid,stat,rss,unit:200,uunit:200,args'];
 const KERNEL_RELEASE_FILE = '/proc/sys/kernel/osrelease';

@@ -3,12 +3,13 @@
  * shutdown, and parses its output. No rights are needed. Pure.
  */
 
+import { groupsOf } from '../../model/collections.ts';
 import { MAX_FAILED_UNITS } from '../../model/collector-results.ts';
 import type { FileSystem, HostFacts } from '../../model/host.ts';
 import { mountAbove } from '../../model/mounts.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { remoteSequence, withKillTimeout } from '../../model/text/shell-quote.ts';
-import { type Command, marker, splitAtMarkers } from '../collect/parts.ts';
+import { type Command, capturesIn, marker, splitAtMarkers } from '../collect/parts.ts';
 import { type DiskCommand, HANG_S } from './disk-commands.ts';
 
 const MAX_MOUNTS = 32;
@@ -97,7 +98,7 @@ export const hostCommand = (commands: readonly DiskCommand[], listsFailedUnits =
   ]);
 
 const numberIn = (lines: readonly string[], pattern: RegExp): number | undefined => {
-  const [digits] = lines.flatMap((line) => pattern.exec(line)?.[1] ?? []);
+  const [digits] = capturesIn(lines, pattern);
   return digits === undefined ? undefined : Number(digits);
 };
 
@@ -167,9 +168,7 @@ export const mountsToQuery = (lines: readonly string[]): readonly string[] => {
   const mounts = mountsIn(lines)
     .filter(({ holdsData, isImage, target }) => holdsData && !isImage && PLAIN_PATH.test(target))
     .toSorted((a, b) => a.target.length - b.target.length);
-  const mountPoints = [...Map.groupBy(mounts, ({ device }) => device).values()].flatMap(
-    ([mount]) => mount?.target ?? [],
-  );
+  const mountPoints = groupsOf(mounts, ({ device }) => device).map(([{ target }]) => target);
   return [...new Set(mountPoints)].slice(0, MAX_MOUNTS);
 };
 

@@ -4,6 +4,7 @@ import type { LogSyntax } from '../../model/server-configuration.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { isUp } from '../../model/unit-state.ts';
 import type { NodeShell } from '../collect/shell.ts';
+import { baseName } from '../software/unit-files.ts';
 import { microsecondsAsMs, raw, repeated, showUnits } from '../systemd/properties.ts';
 import { cleanName } from './addresses.ts';
 import { readConfiguration } from './read-configuration.ts';
@@ -29,8 +30,6 @@ const PROPERTIES = {
 const APACHE_SCRIPT = /^(?:apache2?ctl|start_apache2)$/u;
 /** Programs that run the command in their arguments. */
 const LAUNCHER = /^(?:sh|bash|dash|env|exec|nice|ionice|authbind)$/u;
-
-const baseName = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
 
 /** The program of an `ExecStart` property. A launcher is skipped with its options, numbers and assignments. */
 const programOf = (command: string): string => {

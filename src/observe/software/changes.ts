@@ -8,6 +8,7 @@ import type { JournalRecord } from '../../logs/journal-record.ts';
 import { parseSudoCalls } from '../../logs/sudo-commands.ts';
 import { isReadingCommand } from '../../model/actions/reading-commands.ts';
 import { mentionsAnyUnit } from '../../model/change-subjects.ts';
+import { groupsOf } from '../../model/collections.ts';
 import { isInspection } from '../../model/inspections.ts';
 import type { Change, Changes } from '../../model/node-changes.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
@@ -24,7 +25,7 @@ import { readSudoLog } from '../sudo/sudo-log.ts';
 import { BOOT_MATCHES, parseChanges } from '../systemd/unit-history.ts';
 import { readAccount } from '../systemd/user-units.ts';
 import { type ComparedSystems, readActivations, SYSTEM_SYMLINKS_COMMAND } from './nixos-activations.ts';
-import { isBackupFile, splitRpmName } from './unit-files.ts';
+import { baseName, isBackupFile, splitRpmName } from './unit-files.ts';
 
 const DAYS = 3;
 const WITHIN_MS = DAYS * 86_400_000;
@@ -195,7 +196,7 @@ const parseUnitJobs = (records: Records, types: readonly unknown[]): NonNullable
   const serviceStarts = starts.filter(
     ({ unit, atMs }) => atMs > bootedMs + END_OF_BOOT_MS && OWN_SERVICE.test(unit),
   );
-  return [...Map.groupBy(serviceStarts, ({ unit }) => unit).values()].flatMap((unitStarts) => {
+  return groupsOf(serviceStarts, ({ unit }) => unit).flatMap((unitStarts) => {
     // A job logs several lines. The records are newest first, so the Map keeps the oldest.
     const jobs = [...new Map(unitStarts.map(({ job, ...start }) => [job, start])).values()];
     return jobs.length > MAX_JOBS_PER_UNIT ? [] : jobs;
@@ -210,7 +211,7 @@ const CONFIG_TEST = /^\S*\/(?:(?:nginx|apache2?ctl|httpd|sshd|php-fpm[\d.]*) -t|
 const parseSudoCommands = (records: Records): readonly Change[] =>
   parseSudoCalls(records).flatMap(({ atMs, user, command }): Change[] => {
     const [path = '', ...args] = command.split(' ');
-    const program = path.startsWith('/') ? path.slice(path.lastIndexOf('/') + 1) : path;
+    const program = path.startsWith('/') ? baseName(path) : path;
     const line = sanitiseLine(withoutSecrets(program, args), TEXT_CHARS);
     const isNoChange =
       isReadingCommand([program, ...args]) ||
@@ -237,9 +238,7 @@ const limitChanges = (changes: readonly Change[], units: readonly UnitName[]): r
     ...newestFirst.filter((change) => !namesWatchedUnit(change)),
   ];
   const limitGroups = (candidates: readonly Change[], count: number, keyOf: (change: Change) => string) => {
-    const keptChanges = new Set(
-      [...Map.groupBy(candidates, keyOf).values()].flatMap((group) => group.slice(0, count)),
-    );
+    const keptChanges = new Set(groupsOf(candidates, keyOf).flatMap((group) => group.slice(0, count)));
     return candidates.filter((change) => keptChanges.has(change));
   };
   const limitedPerMinute = limitGroups(

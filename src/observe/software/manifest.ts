@@ -8,6 +8,7 @@ import type { Plan } from '../../model/action.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { instanceAt } from '../../model/lookup.ts';
 import type { Manifest, ManifestPart, UnitManifest } from '../../model/manifest.ts';
+import { isWithin } from '../../model/mounts.ts';
 import { changedUnits, changesOfKind, startedUnits } from '../../model/planned-change.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { withKillTimeout } from '../../model/text/shell-quote.ts';
@@ -146,7 +147,6 @@ const OTHER_PROGRAMS_CONFIG =
   /^\/etc\/(?:init|logrotate|logcheck|cron|ufw|insserv|network|ppp|rsyslog|runit|sv\/)/u;
 /** changes.ts already reports changed files in these folders, or their times are meaningless, as in /nix. */
 const UNDATED_FOLDERS = /^\/(?:etc|usr|lib|s?bin|run|nix)\//u;
-const isWithin = (path: string, root: string): boolean => path === root || path.startsWith(`${root}/`);
 /** The folder of a unit's drop-ins. It is searched, because systemd lists a new drop-in only after a reload. */
 const dropInFolder = ({ id }: UnitFiles): string => `/etc/systemd/system/${id}.d`;
 

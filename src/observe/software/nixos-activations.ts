@@ -10,7 +10,7 @@
 
 import type { JournalRecord } from '../../logs/journal-record.ts';
 import type { Activation } from '../../model/node-changes.ts';
-import type { Lines } from '../collect/parts.ts';
+import { capturesIn, type Lines } from '../collect/parts.ts';
 import type { NodeShell } from '../collect/shell.ts';
 import { queryJournal } from '../journal/journal-query.ts';
 import { BOOT_MATCHES } from '../systemd/unit-history.ts';
@@ -90,8 +90,7 @@ export const unitLinksCommand = (system: string): readonly string[] => [
   ...['-type', 'l', '-printf', '%P %l\\n'],
 ];
 
-const unitsIn = (lines: Iterable<string>) =>
-  new Set([...lines].flatMap((line) => UNIT_LINK.exec(line)?.[1] ?? []));
+const unitsIn = (lines: Iterable<string>) => new Set(capturesIn([...lines], UNIT_LINK));
 
 /** The units that differ between two systems; undefined if the garbage collector has removed one of them. */
 const compareSystems = async (shell: NodeShell, systems: Lines, watchedUnits: Lines) => {

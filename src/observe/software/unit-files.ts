@@ -22,7 +22,8 @@ export type UnitFiles = ReturnType<typeof unitFilesOf>;
 /** Only such paths are sent back to the node: they need no quotes, and cannot be taken for an option. */
 export const isPlainPath = (path: string): boolean => /^\/[\w./:@+-]{1,250}$/u.test(path);
 
-const baseName = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
+/** The text after the last slash. Unlike Node's `basename`, this is empty if the path ends with a slash. */
+export const baseName = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
 
 const NIX_UNITS = /\/nix\/store\/\w{32}-system-units\//gu;
 const PATHS_MAX = 20;

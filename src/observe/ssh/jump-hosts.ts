@@ -8,7 +8,7 @@ import type { SshFailure } from '../../model/observation.ts';
 import { PROMPT_MARKER, proxyThrough, type SshDestination, type SshEndpoint } from './argv.ts';
 import { jumpHostFailure } from './classify-failure.ts';
 import { type EffectiveSsh, effectiveSsh, hasOperatorMaster } from './effective-config.ts';
-import { createLogin, LOGIN_GRACE_MS, type Login } from './login.ts';
+import { createLogin, LOGIN_GRACE_MS, type Login, type NamedLogin } from './login.ts';
 import { CLOSING, NO_MASTER } from './master-connection.ts';
 import { waitAtMost } from './wait.ts';
 
@@ -89,8 +89,6 @@ const inBatchMode = (command: string): string | undefined => {
   return program && `${program} -o BatchMode=yes${command.slice(program.length)}`;
 };
 
-export type JumpHost = { readonly name: string; readonly login: Login };
-
 export type JumpsOptions = {
   /** Returns the function that gives the settings of a new login, with a socket of its own. */
   readonly endpointFor: (destination: SshDestination) => () => Promise<SshEndpoint | SshFailure>;
@@ -170,20 +168,20 @@ type RouteRequest = {
 
 /** Creates the registry of jump hosts, which all nodes share. */
 export const createJumps = ({ endpointFor, clock }: JumpsOptions) => {
-  const jumps = new Map<string, JumpHost>();
-  const jumpByLogin = new WeakMap<Login, JumpHost>();
+  const jumps = new Map<string, NamedLogin>();
+  const jumpByLogin = new WeakMap<Login, NamedLogin>();
   /** For each jump host, the callbacks for its next change of state. */
   const stateListeners = new Map<Login, Set<() => void>>();
   /** For each jump host, the logins that failed because of it. They are retried when it is up. */
   const blockedLogins = new Map<Login, Set<Login>>();
 
   /** Returns the jump hosts that the last attempt of `login` used, the nearest first. */
-  const jumpsOf = (login: Login): readonly JumpHost[] => {
+  const jumpsOf = (login: Login): readonly NamedLogin[] => {
     const jump = jumpByLogin.get(login);
     return jump === undefined ? [] : [...jumpsOf(jump.login), jump];
   };
 
-  const createJump = (hop: SshDestination): JumpHost => {
+  const createJump = (hop: SshDestination): NamedLogin => {
     const endpoint = endpointFor(hop);
     const login: Login = createLogin({
       endpoint: async (signal, onWaiting) => {

@@ -2,9 +2,11 @@
  * Offers the interface of an ssh connection for the host that the console runs on. It runs the same commands as on any
  * node, but without ssh.
  */
+
+import { once } from 'node:events';
 import { connect } from 'node:net';
 import type { Clock } from '../../lib/clock.ts';
-import { codeOf } from '../../lib/error-code.ts';
+import { codeOf, reasonIn } from '../../lib/error-code.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { SshFailure, SshState } from '../../model/observation.ts';
 import { remoteCommand } from '../../model/text/shell-quote.ts';
@@ -44,25 +46,19 @@ const CONNECT_ERRORS: Readonly<Record<string, string>> = {
   ENOTFOUND: 'Name or service not known',
 };
 
-const forward: SshConnection['forward'] = (destination, signal) =>
-  new Promise((resolve) => {
-    if (signal.aborted) return resolve({ ok: false, failure: CANCELLED });
-    const socket = connect(destination);
-    const cancel = (): void => {
-      socket.destroy();
-      resolve({ ok: false, failure: CANCELLED });
-    };
-    signal.addEventListener('abort', cancel, { once: true });
-    socket.once('connect', () => {
-      signal.removeEventListener('abort', cancel);
-      resolve({ ok: true, socket });
-    });
-    socket.on('error', (error) => {
-      signal.removeEventListener('abort', cancel);
-      const code = codeOf(error) || error.message;
-      resolve({ ok: false, failure: forwardFailure(destination, CONNECT_ERRORS[code] ?? code) });
-    });
-  });
+const forward: SshConnection['forward'] = async (destination, signal) => {
+  if (signal.aborted) return { ok: false, failure: CANCELLED };
+  const socket = connect(destination).on('error', () => {});
+  try {
+    await once(socket, 'connect', { signal });
+    return { ok: true, socket };
+  } catch (error) {
+    socket.destroy();
+    if (signal.aborted) return { ok: false, failure: CANCELLED };
+    const code = codeOf(error) || reasonIn(error);
+    return { ok: false, failure: forwardFailure(destination, CONNECT_ERRORS[code] ?? code) };
+  }
+};
 
 export const createLocalConnection = (node: NodeName, maxChannels: number, clock: Clock): LocalConnection => {
   const state: SshState = { state: 'up', sinceMs: clock.now() };

@@ -4,6 +4,7 @@ import { connect } from 'node:net';
 import type { Clock } from '../../lib/clock.ts';
 import type { SshFailure } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
+import { capturesIn } from '../collect/parts.ts';
 import { type SshDestination, type SshEndpoint, sshArgv, unattendedEnvironment } from './argv.ts';
 import { flattenBanner, withBanner } from './banner.ts';
 import {
@@ -80,10 +81,9 @@ export type LoginTest = {
 
 export type LoginResult = LoginTest & { readonly failure?: SshFailure; readonly durationMs: number };
 
-const firstMatch = (lines: readonly string[], pattern: RegExp): RegExpExecArray | undefined =>
-  lines.map((line) => pattern.exec(line)).find((match) => match !== null);
-
 const isSuccess = (line: string): boolean => /^Authenticated to .* using "[a-z-]+"\.$/u.test(line);
+const HOST_KEY = /^debug1: Server host (?:key|certificate): (\S+ SHA256:[^\s,]+)/u;
+const KNOWN_FROM = /^debug1: Found (?:key|CA key|certificate) in (.+)$/u;
 const STILL_TRYING = /^debug1: (?:Authentications that can continue|No more authentication methods)/u;
 
 /**
@@ -94,14 +94,8 @@ export const parseLogin = (stderr: string): LoginTest => {
   const lines = stderr.split(/\r?\n/u).map((line) => sanitiseLine(line, 400));
   const successIndex = lines.findIndex(isSuccess);
   const linesBeforeSuccess = successIndex < 0 ? lines : lines.slice(0, successIndex);
-  const hostKey = firstMatch(
-    linesBeforeSuccess,
-    /^debug1: Server host (?:key|certificate): (\S+ SHA256:[^\s,]+)/u,
-  )?.[1];
-  const knownFrom = firstMatch(
-    linesBeforeSuccess,
-    /^debug1: Found (?:key|CA key|certificate) in (.+)$/u,
-  )?.[1];
+  const [hostKey] = capturesIn(linesBeforeSuccess, HOST_KEY);
+  const [knownFrom] = capturesIn(linesBeforeSuccess, KNOWN_FROM);
   // A banner can contain the line about a success. After a real one, ssh lists no further methods.
   const isAuthenticated =
     lines.findLastIndex(isSuccess) > lines.findLastIndex((line) => STILL_TRYING.test(line));

@@ -63,6 +63,9 @@ export type Login = {
   readonly close: () => Promise<void>;
 };
 
+/** The login to a node or a jump host, with the name by which the operator knows that host. */
+export type NamedLogin = { readonly name: string; readonly login: Login };
+
 export type LoginDeps = {
   /** Called for each attempt. Returns the endpoint or a failure. `onWaiting` reports a pending approval. */
   readonly endpoint: (

@@ -1,7 +1,6 @@
 /** Lets ssh prompt the operator for a password, a one-time code, a passphrase or the confirmation of a host key. */
 import type { SshState } from '../../model/observation.ts';
-import type { JumpHost } from './jump-hosts.ts';
-import type { Login, OperatorTerminal } from './login.ts';
+import type { Login, NamedLogin, OperatorTerminal } from './login.ts';
 import { waitAtMost } from './wait.ts';
 
 /** The remaining nodes are skipped after this many refused logins in a row: a wrong key is usually wrong everywhere. */
@@ -15,8 +14,6 @@ let promptCount = 0;
 const byLastPrompt = (a: NamedLogin, b: NamedLogin): number =>
   (lastPromptNumbers.get(a.login) ?? 0) - (lastPromptNumbers.get(b.login) ?? 0);
 
-export type NamedLogin = { readonly name: string; readonly login: Login };
-
 /**
  * Prompts for one host at a time, at most once each, and for a jump host before the nodes behind it. The hosts that
  * prompted least recently go first, so that hosts which always refuse do not starve the others. `isWanted` selects the
@@ -24,7 +21,7 @@ export type NamedLogin = { readonly name: string; readonly login: Login };
  */
 export const promptEachLogin = async (
   nodes: readonly NamedLogin[],
-  jumpsOf: (login: Login) => readonly JumpHost[],
+  jumpsOf: (login: Login) => readonly NamedLogin[],
   operator: OperatorTerminal,
   isWanted: (state: SshState) => boolean,
 ): Promise<void> => {

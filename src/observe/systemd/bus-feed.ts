@@ -1,6 +1,7 @@
 /** Receives systemd's signals from a node's system bus, over ssh through `systemd-stdio-bridge`. Needs no rights. */
 
 import { unreadText } from '../../facts/unreadable-observations.ts';
+import { createInactivityTimer } from '../../lib/active-time.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { tryRead } from '../../lib/try-read.ts';
 import type { NodeName } from '../../model/inventory.ts';
@@ -136,13 +137,14 @@ const readBus = ({ command, markLive, fail }: FeedSession, options: BusOptions):
   let drainTimer: NodeJS.Timeout | undefined;
   let snapshotTimer: NodeJS.Timeout | undefined;
   let drainedMs = Number.NEGATIVE_INFINITY;
-  let isLive = false;
   let signalledMs = Number.POSITIVE_INFINITY;
 
   const giveUp = (): void =>
     fail({ kind: 'ended', detail: 'the system bus does not answer', remedy: POLLING_REMEDY });
   const heartbeat = createHeartbeat(clock, () => client.ping(), giveUp);
   const throttle = createThrottle(clock, command.stdout);
+  // Data that arrived while this process slept is read before the timeout counts.
+  const handshakeTimer = createInactivityTimer();
   const drain = (): void => {
     drainTimer = undefined;
     drainedMs = clock.monotonic();
@@ -166,7 +168,7 @@ const readBus = ({ command, markLive, fail }: FeedSession, options: BusOptions):
   const client: BusClient = new BusClient({
     write: (bytes) => command.stdin.write(bytes),
     onLive: () => {
-      isLive = true;
+      handshakeTimer.stop();
       signalledMs = clock.monotonic();
       heartbeat.start();
       options.onSignalFeed?.({ sinceMs: () => signalledMs, confirm: heartbeat.ping });
@@ -193,21 +195,15 @@ const readBus = ({ command, markLive, fail }: FeedSession, options: BusOptions):
     heartbeat.restartTimeout();
     throttle.count(chunk.length);
   };
-  // Data that arrived while this process slept is read before the timeout counts.
-  const handshakeTimer = setTimeout(
-    () =>
-      setImmediate(() => {
-        if (!isLive) giveUp();
-      }),
-    HANDSHAKE_MS,
-  );
+  handshakeTimer.start(HANDSHAKE_MS, giveUp);
   command.stdout.on('data', onData);
 
   return () => {
     command.stdout.off('data', onData);
     // Drains further output, so that the process can end.
     command.stdout.resume();
-    for (const timer of [handshakeTimer, drainTimer, snapshotTimer]) clearTimeout(timer);
+    for (const timer of [drainTimer, snapshotTimer]) clearTimeout(timer);
+    handshakeTimer.stop();
     throttle.stop();
     heartbeat.stop();
     options.onSignalFeed?.(undefined);

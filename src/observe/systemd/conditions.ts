@@ -13,7 +13,7 @@ import { isSystemUnit } from '../../model/topology/service-units.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
 import { isStartDone, skippedBy } from '../../model/unit-state.ts';
 import { defineCollector } from '../collect/collector.ts';
-import { marker, splitAtMarkers } from '../collect/parts.ts';
+import { capturesIn, marker, splitAtMarkers } from '../collect/parts.ts';
 
 const CONDITION_CHARS = 160;
 const HIDDEN = marker('hidden');
@@ -53,9 +53,7 @@ export const parseConditions = (stdout: string, units: readonly UnitName[]): Unm
     units.map((unit) => `unit ${unit}`),
   );
   for (const { name, lines } of sections) {
-    const condition = lines
-      .map((line) => FAILED_CONDITION.exec(line)?.[1])
-      .findLast((text) => text !== undefined && !ACCOUNT_CONDITION.test(text));
+    const condition = capturesIn(lines, FAILED_CONDITION).findLast((text) => !ACCOUNT_CONDITION.test(text));
     const isUnmet = lines.some((line) => FAILED_SUMMARY.test(line)) && !lines.includes(HIDDEN);
     if (condition !== undefined && isUnmet)
       unmet.set(name.slice('unit '.length), sanitiseLine(condition, CONDITION_CHARS));

@@ -10,7 +10,7 @@ import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { isUnitName } from '../../model/topology/unit-name.ts';
 import { isRunningJob } from '../../model/unit-state.ts';
 import { defineCollector } from '../collect/collector.ts';
-import type { Lines } from '../collect/parts.ts';
+import { capturesIn, type Lines } from '../collect/parts.ts';
 import { withoutSecrets } from '../sudo/sudo-arguments.ts';
 import { microsecondsAsMs, raw, shortText, showUnits } from './properties.ts';
 
@@ -83,9 +83,7 @@ export const parseJobQueue = (
     const starts = commands.flatMap(unitsStartedBy).filter((name) => units.has(name));
     return { unit, after: [], running: { sinceMs, description, command, starts } };
   });
-  const unpluggedLinks = links.flatMap(
-    (line) => /^\d+: ([\w.-]{1,15})[@:]\S* <NO-CARRIER,/u.exec(line)?.[1] ?? [],
-  );
+  const unpluggedLinks = capturesIn(links, /^\d+: ([\w.-]{1,15})[@:]\S* <NO-CARRIER,/u);
   return { jobs, unpluggedLinks: unpluggedLinks.slice(0, MAX_LINKS) };
 };
 

@@ -9,7 +9,7 @@ import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { isUnitGlob, isUserUnit } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { EXIT_REFUSED } from '../collect/blind-spots.ts';
-import { type Lines, parseParts, partsLine } from '../collect/parts.ts';
+import { capturesIn, type Lines, parseParts, partsLine } from '../collect/parts.ts';
 import { type NodeShell, type ShellOptions, shellOn } from '../collect/shell.ts';
 import { unexpectedOutputFailure } from '../ssh/banner.ts';
 import { forkFailure } from '../ssh/classify-failure.ts';
@@ -131,7 +131,7 @@ export const parseSnapshot = (
   if (manager.length === 0) return { ok: false, detail: NO_SYSTEMD };
 
   const facts = matchToRequested(parseShow(`${parts.units.join('\n')}\n`), units);
-  const uptimeMs = Number(parts.begin.flatMap((line) => UPTIME.exec(line)?.[1] ?? [])[0]) * 1000;
+  const uptimeMs = Number(capturesIn(parts.begin, UPTIME)[0]) * 1000;
   const newestMs = Math.max(0, ...facts.map((fact) => fact.stateChangeMs ?? 0));
   const snapshot = {
     atMs,
