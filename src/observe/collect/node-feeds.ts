@@ -57,17 +57,11 @@ export const createNodeFeeds = (options: NodeFeedsOptions) => {
       logs.set(observation.node, [...(logs.get(observation.node) ?? []), observation].slice(-BATCHES_KEPT));
     observe(observation);
   };
+  const logOptions = { sudo, clock, observe: onObservation, signal: closing.signal };
   const openContainerLogs = ({ connection, units }: FeedNode): void => {
     const names = units.filter(isContainer);
     const containers = () => names.flatMap((unit) => options.latestFacts(connection.node, unit) ?? []);
-    if (names.length > 0)
-      void pollContainerLogs({
-        connection,
-        containers,
-        clock,
-        observe: onObservation,
-        signal: closing.signal,
-      });
+    if (names.length > 0) void pollContainerLogs({ ...logOptions, connection, containers });
   };
   const openJournal = ({ connection, units, topology }: FeedNode): void => {
     const { node } = connection;
@@ -77,21 +71,9 @@ export const createNodeFeeds = (options: NodeFeedsOptions) => {
     const foreign = otherAccountUnits(topology, node);
     const seenLines = options.seenLines(node);
     journals.get(node)?.close();
-    journals.set(
-      node,
-      journalFeed({
-        node,
-        connection,
-        units,
-        aliases,
-        foreign,
-        sudo,
-        seenLines,
-        clock,
-        observe: onObservation,
-      }),
-    );
-    journals.get(node)?.onConnectionState(connection.state());
+    const feed = journalFeed({ ...logOptions, node, connection, units, aliases, foreign, seenLines });
+    journals.set(node, feed);
+    feed.onConnectionState(connection.state());
   };
   const openBus = ({ connection, units }: FeedNode): void => {
     const { node } = connection;

@@ -181,7 +181,7 @@ const guessOwner = (
   units: readonly UnitName[],
 ) => {
   const pathHints = hints.filter(({ value }) => isNamedBy(value, path));
-  if (IGNORED_PATH.test(path) || (pathHints.length === 0 && !path.startsWith('/var/log/'))) return undefined;
+  if (isSystemLog(path) || (pathHints.length === 0 && !isInVarLog(path))) return undefined;
   const accountHints = hints.filter(({ value }) => value === account && account !== 'root');
   return (
     ownerByName(unrotatedPath(path), units) ?? [...pathHints, ...accountHints].find(({ unit }) => unit)?.unit

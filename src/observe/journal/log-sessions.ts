@@ -88,10 +88,11 @@ const createReader = (
     | undefined;
   let isFinished = false;
   const abortController = new AbortController();
+  const { signal } = abortController;
+  const { containers, journalUnits, needsJournal } = logSourcesOf(query.units);
   const fileBatches: LogBatch[] = [];
 
   const readLogFiles = async (owners: (node: NodeName) => LogOwners) => {
-    const { signal } = abortController;
     const cursor = {};
     let reported: LogBatch['unreadable'] = [];
     while (!signal.aborted) {
@@ -109,11 +110,9 @@ const createReader = (
       await pause(FILES_EVERY_MS, signal);
     }
   };
-  if (options.owners && logSourcesOf(query.units).needsJournal) void readLogFiles(options.owners);
+  if (options.owners && needsJournal) void readLogFiles(options.owners);
 
-  const { containers, journalUnits, needsJournal } = logSourcesOf(query.units);
   const followContainers = async () => {
-    const { signal } = abortController;
     const readNewLines = createLogCursor(limit, dockerSince(query));
     let wantedLines = query.lines;
     while (!signal.aborted) {

@@ -146,6 +146,8 @@ export const createNodeCollector = (
     hasNoSignalSince(signalFeed?.(), takenMs) &&
     clock.monotonic() - takenMs < SNAPSHOT_MAX_AGE_MS &&
     changedFiles() === changedFilesAtSnapshot;
+  const readDetails = (snapshot: NodeUnits, unhealthyNames: readonly UnitName[], signal?: AbortSignal) =>
+    details.read(shellOn(connection, { signal, timeoutMs: DETAILS_TIMEOUT_MS }), snapshot, unhealthyNames);
   const withDetails = (snapshot: NodeUnits) => details.addTo(snapshot, unhealthyUnits(cluster(), node.name));
 
   /** Only Docker can tell whether such a failure is the gap of a redeployment. */
@@ -185,11 +187,7 @@ export const createNodeCollector = (
     const snapshot = await withContainers(lastSystemdSnapshot, options.signal);
     lastSnapshot = snapshot;
     takenMs = startMonotonicMs + snapshot.atMs - startWallMs;
-    await details.read(
-      shellOn(connection, { signal: options.signal, timeoutMs: DETAILS_TIMEOUT_MS }),
-      snapshot,
-      [],
-    );
+    await readDetails(snapshot, [], options.signal);
     return { ok: true, snapshot: withDetails(snapshot) };
   };
 
@@ -290,11 +288,7 @@ export const createNodeCollector = (
     readMemoryUsage: async (signal: AbortSignal): Promise<NodeUnits | undefined> => {
       const unhealthyNames = unhealthyUnits(cluster(), node.name);
       if (lastSnapshot === undefined || unhealthyNames.length === 0) return undefined;
-      await details.read(
-        shellOn(connection, { signal, timeoutMs: DETAILS_TIMEOUT_MS }),
-        lastSnapshot,
-        unhealthyNames,
-      );
+      await readDetails(lastSnapshot, unhealthyNames, signal);
       return withDetails(lastSnapshot);
     },
   };

@@ -22,6 +22,7 @@ import {
   flattenDirectives,
   hasDirective,
   lastValue,
+  valuesOf,
 } from './directives.ts';
 import type { InterpretedConfiguration, Site } from './types.ts';
 
@@ -94,7 +95,7 @@ const namesOf = (block: Block): readonly string[] => {
 type Host = { readonly block: Block; readonly addresses: readonly { host: string; port: number }[] };
 
 const hostsOf = (main: Block): readonly Host[] => {
-  const listens = directivesNamed(main, 'listen').flatMap(({ args: [address = ''] }) => {
+  const listens = valuesOf(main, 'listen').flatMap((address) => {
     const { host, port } = parseAddress(address);
     return port === undefined ? [] : { host, port };
   });
@@ -165,12 +166,10 @@ const sitesOf = (main: Block, hosts: readonly Host[]): readonly Site[] => {
 export const interpretApache = (main: Block): InterpretedConfiguration => {
   const allDirectives = flattenDirectives(main);
   const hosts = hostsOf(main);
-  const destinations = directivesNamed(allDirectives, 'pass').map(({ args: [address = ''] }) => address);
+  const destinations = valuesOf(allDirectives, 'pass');
   return {
     accessLogs: distinct(accessLogsOf(main, hosts)),
-    errorLogs: pathsOf(
-      directivesNamed(allDirectives, 'errorlog').map(({ args: [target = ''] }) => destinationOf(target)),
-    ),
+    errorLogs: pathsOf(valuesOf(allDirectives, 'errorlog').map(destinationOf)),
     sites: distinct(sitesOf(main, hosts)),
     upstreams: distinct(
       destinations.filter((address) => !address.startsWith('balancer:')).flatMap(upstreamsAt),

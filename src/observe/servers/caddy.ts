@@ -1,7 +1,7 @@
 /** Derives the sites and upstreams of Caddy from the directives that `configuration-caddy.awk` prints. Pure. */
 
 import { parseAddress, upstreamsAt } from './addresses.ts';
-import { type Directive, directivesNamed, distinct } from './directives.ts';
+import { type Directive, distinct, valuesOf } from './directives.ts';
 import type { InterpretedConfiguration, Site } from './types.ts';
 
 /**
@@ -36,8 +36,6 @@ export const interpretCaddy = (directives: readonly Directive[]): InterpretedCon
     accessLogs: [],
     errorLogs: [],
     sites: distinct(blocks.flatMap(sitesOf)),
-    upstreams: distinct(
-      directivesNamed(directives, 'pass').flatMap(({ args: [address = ''] }) => upstreamsAt(address)),
-    ),
+    upstreams: distinct(valuesOf(directives, 'pass').flatMap(upstreamsAt)),
   };
 };

@@ -86,6 +86,10 @@ export const directivesNamed = (
 export const hasDirective = (directives: readonly Directive[], name: string): boolean =>
   directives.some((directive) => directive.name === name);
 
+/** The first argument of each directive with this name. */
+export const valuesOf = (directives: readonly Directive[], name: string): readonly string[] =>
+  directivesNamed(directives, name).map(({ args: [value = ''] }) => value);
+
 /** The first argument of the last directive with this name. */
 export const lastValue = (directives: readonly Directive[], name: string): string | undefined =>
   directives.findLast((directive) => directive.name === name)?.args[0];

@@ -241,17 +241,15 @@ const sitesOf = (proxy: Proxy): readonly Site[] => {
 };
 
 /** Returns the path of the first Unix socket on which the runtime API accepts changes. */
-const adminSocketOf = (sections: readonly Directive[]): string | undefined =>
-  directivesNamed(sections, 'global')
-    .flatMap(({ children }) => directivesNamed(children, 'socket'))
+const adminSocketOf = (globalSettings: readonly Directive[]): string | undefined =>
+  directivesNamed(globalSettings, 'socket')
     .flatMap(({ args: [address = '', level] }) => (level === 'admin' ? address.replace(/^unix@/u, '') : []))
     .find((address) => address.startsWith('/'));
 
 export const interpretHaproxy = (sections: readonly Directive[]): InterpretedConfiguration => {
   const proxies = proxiesOf(sections);
-  const globalLogs = directivesNamed(sections, 'global').flatMap(({ children }) =>
-    directivesNamed(children, 'log'),
-  );
+  const globalSettings = directivesNamed(sections, 'global').flatMap(({ children }) => children);
+  const globalLogs = directivesNamed(globalSettings, 'log');
   const backendSections = proxies.filter(({ kind }) => kind !== 'frontend');
   const backends = new Map(backendSections.map((proxy) => [proxy.name, backendOf(proxy)]));
   const frontends = proxies
@@ -262,7 +260,7 @@ export const interpretHaproxy = (sections: readonly Directive[]): InterpretedCon
       ({ name, args }) => args[name === 'server' ? 1 : 2] ?? '',
     ),
   );
-  const adminSocket = adminSocketOf(sections);
+  const adminSocket = adminSocketOf(globalSettings);
   return {
     ...(adminSocket !== undefined && { adminSocket }),
     accessLogs: distinct(

@@ -25,6 +25,7 @@ import {
   flattenDirectives,
   hasDirective,
   lastValue,
+  valuesOf,
 } from './directives.ts';
 import type { Backend, InterpretedConfiguration, Site, Upstream } from './types.ts';
 
@@ -223,10 +224,9 @@ export const interpretNginx = (directives: readonly Directive[]): InterpretedCon
   const inheritedLogs = logsOf(http, defaultLogs, context);
   const defaultErrorLog = hasDirective(directives, 'error_log')
     ? []
-    : directivesNamed(directives, 'default_error_log');
-  const errorLogs = [...defaultErrorLog, ...directivesNamed(allDirectives, 'error_log')].map(
-    ({ args: [target = ''] }) =>
-      /^(?:stderr$|memory:)/u.test(target) ? JOURNAL : destinationOf(target, context.prefix),
+    : valuesOf(directives, 'default_error_log');
+  const errorLogs = [...defaultErrorLog, ...valuesOf(allDirectives, 'error_log')].map((target) =>
+    /^(?:stderr$|memory:)/u.test(target) ? JOURNAL : destinationOf(target, context.prefix),
   );
   const upstreamGroups = directivesNamed(allDirectives, 'upstream').map(upstreamGroupOf);
   return {
