@@ -88,7 +88,7 @@ export const userUnitsLine = remoteCommand([
   ].join('; '),
 ]);
 
-export const OPEN_PORTS = ['ss', '-H', '-n', '-l', '-t'];
+const OPEN_PORTS = ['ss', '-H', '-n', '-l', '-t'];
 
 const RUNNING_PARTS = {
   units: [
