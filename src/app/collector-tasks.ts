@@ -8,10 +8,12 @@ import { isDeepStrictEqual } from 'node:util';
 import PQueue from 'p-queue';
 import { nodesToDiagnose } from '../diagnose/clues/clues.ts';
 import { focusOn } from '../diagnose/focus.ts';
+import type { Cluster } from '../model/cluster.ts';
 import type { Finding } from '../model/finding.ts';
 import type { NodeName } from '../model/inventory.ts';
 import type { NodeUnits, Observation } from '../model/observation.ts';
 import { RARE_INTERVAL_MS, STABLE_INTERVAL_MS } from '../model/topology/check-schedule.ts';
+import { isFailing } from '../model/unit-state.ts';
 import {
   type Collected,
   type CollectRequest,
@@ -53,6 +55,9 @@ const mergeRequests = (callers: readonly WaitingCaller[]): CollectRequest => {
   const requests = callers.map(({ request }) => request);
   return Object.assign({}, ...requests, { plans: requests.flatMap(({ plans = [] }) => plans) });
 };
+
+const nodesWithFailingUnit = ({ facts }: Cluster): readonly NodeName[] =>
+  [...facts.units].flatMap(([node, { units }]) => (units.some(isFailing) ? node : []));
 
 /** Returns a key whose change makes a fault count as new. A recurring fault keeps its key. */
 const faultKey = ({ id, kind, where, recurrence }: Finding): string =>
@@ -285,7 +290,10 @@ export const collectorTasks = ({
       if (newFaults.some(({ role }) => role === 'cause' || knownFaultKeys.size === 0))
         newCauseMs = clock.monotonic();
       knownFaultKeys = new Set(faults.map(faultKey));
-      for (const node of nodesToDiagnose(newFaults, currentCluster)) fire(node, 'fault');
+      // A one-shot command cannot wait until a failing unit has become a confirmed cause.
+      const failingNodes = isOnce && newFaults.length > 0 ? nodesWithFailingUnit(currentCluster) : [];
+      for (const node of new Set([...nodesToDiagnose(newFaults, currentCluster), ...failingNodes]))
+        fire(node, 'fault');
       for (const node of nodesAwaitingSnapshot) {
         if (!currentCluster.facts.units.has(node)) continue;
         nodesAwaitingSnapshot.delete(node);

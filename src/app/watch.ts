@@ -1,7 +1,7 @@
 /**
  * Creates the part of a session that watches the cluster: the checks, the snapshots and the collectors, and the poller
  * that runs them. The console keeps it running (session.ts). A one-shot command such as `status` runs it until the
- * verdict is settled (settle.ts). Both read the same evidence, for the same reasons.
+ * verdict is settled (settle.ts). Both use the same tasks and triggers, but only the console has feeds.
  */
 
 import { probeOptionsOf } from '../config/evaluation-options.ts';

@@ -56,7 +56,7 @@ const USER_UNIT_FOLDERS = [
 export const FINGERPRINT_PARTS = {
   // systemd has this time of its last daemon-reload from version 250 on.
   manager: [['systemctl', 'show', '-p', 'UnitsLoadTimestampMonotonic,NFailedUnits']],
-  files: [['find', RUNNING_UNITS_FOLDER, ...USER_UNIT_FOLDERS, '-printf', String.raw`%p %l\n`]],
+  files: [['find', '-H', RUNNING_UNITS_FOLDER, ...USER_UNIT_FOLDERS, '-printf', String.raw`%p %l\n`]],
 };
 /** Each login starts `user@` and `user-runtime-dir@`. */
 const RUNNING_SERVICE = /\/invocation:(?!user(?:-runtime-dir)?@)\S+\.service /u;

@@ -72,12 +72,12 @@ const discoverAndPoll = async (
     return (await earlyPoll) !== undefined;
   };
   // With known services, the early poll has already found a problem.
-  const hasProblem = await known?.isValid;
+  const hasPolledKnownServices = await known?.isValid;
   const discovered = await discoverQuickly(
     fileConfig,
     connections,
     context,
-    hasProblem ? undefined : isHealthy,
+    hasPolledKnownServices ? undefined : isHealthy,
   );
   return (await earlyPoll) ?? poll(readConfig(context, discovered));
 };

@@ -25,6 +25,9 @@ export const TABLE = {
   maxBytes: 2 * 1024 ** 2,
 } as const;
 
+/** The options for a reading that must begin now, as the last one before an action must. */
+export const FRESH_TABLE = { ...TABLE, isTable: false } as const;
+
 /** The answers of the present round on each connection, by their shell lines. */
 const tableAnswers = new WeakMap<object, Map<string, Promise<RunResult>>>();
 

@@ -350,6 +350,8 @@ const commandsOutsideVarLog = (namedPaths: readonly string[], hints: readonly Hi
   return commandsFor(outsidePaths, [...outsidePaths, ...hintedPaths]);
 };
 
+const searchedConnections = new WeakSet<object>();
+
 /** Lists a node's log files. Resolves with undefined if the node does not answer. */
 export const listLogFiles = async (
   shell: NodeShell,
@@ -357,11 +359,14 @@ export const listLogFiles = async (
   cache: LogFinderCache = {},
 ): Promise<FoundLogs | undefined> => {
   const { units } = owners;
+  // Discovery has just looked at the configuration files when the first search on a connection begins.
+  const isFirstSearch = !searchedConnections.has(shell.key);
+  searchedConnections.add(shell.key);
   const hasNewUnits = cache.units !== units.join();
   if (hasNewUnits) Object.assign(cache, { units: units.join(), hints: undefined, servers: undefined });
   [cache.hints, cache.servers] = await Promise.all([
     cache.hints ?? readHints(shell, owners),
-    cache.servers ?? readServers(shell, units, hasNewUnits),
+    cache.servers ?? readServers(shell, units, isFirstSearch),
   ]);
   const { hints = [], servers = new Map() } = cache;
   const expectedLogs = namedLogs(owners, servers);

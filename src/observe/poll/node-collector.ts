@@ -91,8 +91,8 @@ const toCollected = (name: string, node: NodeName, result: unknown): Collected |
 };
 
 /**
- * Returns the connection for one run of a collector. A one-shot command has no snapshots that a collector could delay,
- * so it saves the round trips of further sessions. Where sshd allows few, its commands must not use up their time
+ * Returns the connection for one run of a collector. A one-shot command seldom takes a second snapshot, which a
+ * collector could delay, so it saves the round trips of further sessions. Where sshd allows few, its commands must not use up their time
  * waiting for one, because it has no second try.
  */
 const connectionFor = (

@@ -259,8 +259,9 @@ const findUnanswered = async (run: CollectorRun, state: State, connections: Line
 const connectionLines = async (shell: NodeShell, state: State): Promise<Lines | undefined> => {
   const table = state.hasManyConnections ? undefined : await readConnections(shell);
   state.hasManyConnections ||= table?.status === 'cut-off';
+  // On a slow link, the short listing may still arrive when the whole table does not.
   const { status, parts } =
-    table && !state.hasManyConnections ? table : await shell.parts(FEW_CONNECTIONS_PARTS, { isShared: true });
+    table?.status === 'complete' ? table : await shell.parts(FEW_CONNECTIONS_PARTS, { isShared: true });
   return status === 'complete' ? parts.connections : undefined;
 };
 

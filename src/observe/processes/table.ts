@@ -2,7 +2,7 @@
 
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import type { Lines } from '../collect/parts.ts';
-import { type NodeShell, TABLE } from '../collect/shell.ts';
+import { type NodeShell, type ShellOptions, TABLE } from '../collect/shell.ts';
 
 /** The unit comes last, because `ps` would pad any other column to its width. */
 export const PROCESSES_COMMAND = 'ps -e -ww --sort=start_time -o pid,ppid,etimes,rss,comm,unit:256'.split(
@@ -24,10 +24,13 @@ export const parseProcesses = (lines: Lines) =>
   });
 
 /**
- * Resolves with the processes, oldest first; with none if the node's `ps` does not know units, or may not run; and with
- * undefined if the answer is missing or incomplete.
+ * Resolves with the processes, oldest first; with none if the node's `ps` does not know units; and with undefined if the
+ * command is refused, or its answer is missing or incomplete.
  */
-export const readProcesses = async (shell: NodeShell): Promise<readonly NodeProcess[] | undefined> => {
-  const { status, parts, result } = await shell.parts({ processes: [PROCESSES_COMMAND] }, TABLE);
-  return result.ok && status !== 'cut-off' ? parseProcesses(parts.processes) : undefined;
+export const readProcesses = async (
+  shell: NodeShell,
+  options: ShellOptions = TABLE,
+): Promise<readonly NodeProcess[] | undefined> => {
+  const { status, parts } = await shell.parts({ processes: [PROCESSES_COMMAND] }, options);
+  return status === 'complete' ? parseProcesses(parts.processes) : undefined;
 };

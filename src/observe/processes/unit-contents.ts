@@ -11,6 +11,7 @@ import { interruptedUnits } from '../../model/planned-change.ts';
 import type { UnitContents } from '../../model/unit-contents.ts';
 import { hasProcesses } from '../../model/unit-state.ts';
 import { defineCollector } from '../collect/collector.ts';
+import { FRESH_TABLE } from '../collect/shell.ts';
 import { ownerByName } from '../files/owner.ts';
 import { type Listeners, readListeners, serviceOfSocket } from '../sockets/tables.ts';
 import { type NodeProcess, readProcesses } from './table.ts';
@@ -77,7 +78,10 @@ export const unitContentsCollector = defineCollector({
   read: async ({ shell, snapshot, cluster, node, plans = [] }) => {
     const isWanted = plans.length > 0 || isFailedReading(cluster?.facts.unitContents.get(node.name));
     if (!isWanted || snapshot === undefined) return undefined;
-    const [processes, listeners] = await Promise.all([readProcesses(shell), readListeners(shell)]);
+    const [processes, listeners] = await Promise.all([
+      readProcesses(shell, FRESH_TABLE),
+      readListeners(shell, FRESH_TABLE),
+    ]);
     return processes && listeners ? { units: contentsOf(processes, listeners, snapshot.units) } : {};
   },
 });

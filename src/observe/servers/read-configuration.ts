@@ -101,7 +101,7 @@ const areFilesUnchanged = async (shell: NodeShell, { stamps }: Reading): Promise
 type Reuse = {
   /** When the running unit became active, on the node's monotonic clock. */
   readonly startedMs?: number | undefined;
-  /** The files are not looked at, because discovery or an earlier reader has just done that. */
+  /** The files are not looked at, because discovery has just done that. */
   readonly skipsFileCheck?: boolean;
 };
 

@@ -1,7 +1,7 @@
 /** Reads the two tables of a node's sockets, which several collectors and discovery share. No rights are needed. */
 
 import type { Lines } from '../collect/parts.ts';
-import { type NodeShell, TABLE } from '../collect/shell.ts';
+import { type NodeShell, type ShellOptions, TABLE } from '../collect/shell.ts';
 import { isPlainPath } from '../software/unit-files.ts';
 import { socketsIn } from './sockets.ts';
 
@@ -25,8 +25,11 @@ export const parseListeners = (lines: Lines) => ({
 });
 
 /** Resolves with the listening TCP and Unix sockets; with undefined unless the node's answer is complete. */
-export const readListeners = async (shell: NodeShell): Promise<Listeners | undefined> => {
-  const { status, parts } = await shell.parts(LISTENING_PARTS, TABLE);
+export const readListeners = async (
+  shell: NodeShell,
+  options: ShellOptions = TABLE,
+): Promise<Listeners | undefined> => {
+  const { status, parts } = await shell.parts(LISTENING_PARTS, options);
   return status === 'complete' ? parseListeners(parts.listeners) : undefined;
 };
 

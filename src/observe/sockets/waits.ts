@@ -43,9 +43,10 @@ const createIsOutside = ({ cluster, addresses }: CollectorRun) => {
 const measureSockets = async (run: CollectorRun): Promise<Measurement> => {
   const { shell, clock, units } = run;
   const [listeners, { status, parts }] = await Promise.all([readListeners(shell), readConnections(shell)]);
-  if (status === 'not-run') return { kind: 'sockets-unread', atMs: clock.now() };
+  // Without the listeners, incoming connections would be taken for outgoing ones.
+  if (status === 'not-run' || listeners === undefined) return { kind: 'sockets-unread', atMs: clock.now() };
   if (status === 'cut-off') shell.reportBlindSpot(TOO_MANY);
-  const sockets = listeners?.tcp ?? [];
+  const sockets = listeners.tcp;
   return {
     kind: 'sockets',
     atMs: clock.now(),

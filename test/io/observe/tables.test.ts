@@ -44,7 +44,9 @@ describe.runIf(['sshd', 'ss'].every((name) => missingToolReason(name) === undefi
   it('reaches the other readers when the first one is cancelled', async () => {
     const { connection } = await connect();
     const first = new AbortController();
-    const readings = [shellOn(connection, { signal: first.signal }), shellOn(connection)].map(readListeners);
+    const readings = [shellOn(connection, { signal: first.signal }), shellOn(connection)].map((shell) =>
+      readListeners(shell),
+    );
     first.abort();
     expect(await Promise.all(readings)).toEqual([
       undefined,

@@ -5,8 +5,9 @@ import { expect, it } from 'vitest';
 import { parseParts } from '../../../../src/observe/collect/parts.ts';
 import { memoryFoldersIn } from '../../../../src/observe/host/shutdown.ts';
 import { parseProcesses } from '../../../../src/observe/processes/table.ts';
-import { contentsOf } from '../../../../src/observe/processes/unit-contents.ts';
+import { contentsOf, unitContentsCollector } from '../../../../src/observe/processes/unit-contents.ts';
 import { parseListeners } from '../../../../src/observe/sockets/tables.ts';
+import { collectorOn } from '../../../helpers/collector.ts';
 import { makeUnit } from '../../diagnose/world.ts';
 
 /** From Debian 12, twelve seconds after a web page has launched a worker. */
@@ -70,4 +71,17 @@ it('lists tmpfs folders that hold data, except those meant to be temporary', () 
     '/dev/shm/uploads',
     '/srv/new files',
   ]);
+});
+
+it('counts a reading as failed if ps has not run, and reads anew before each action', async () => {
+  const lines: string[] = [];
+  const runLine = async (line: string) => {
+    lines.push(line);
+    const stdout = line.includes('listeners') ? 'plasmatop:listeners\nplasmatop:end\n' : '';
+    return { ok: true, exitCode: 0, stdout, stderr: '' };
+  };
+  const collect = collectorOn(unitContentsCollector, { runLine, state: () => ({ state: 'up' }) });
+  const plans = [{} as never];
+  expect([await collect({ plans }), await collect({ plans })]).toEqual([{}, {}]);
+  expect(lines).toHaveLength(4);
 });

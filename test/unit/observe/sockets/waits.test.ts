@@ -5,7 +5,6 @@ import { waitsCollector } from '../../../../src/observe/sockets/waits.ts';
 import { collectorOn } from '../../../helpers/collector.ts';
 
 const ONE_WAITING_CONNECTION = [
-  'plasmatop:listening',
   'plasmatop:lookups',
   'plasmatop:connections',
   'ESTAB 0 0 10.0.0.1:45000 203.0.113.10:443 ino:1 cgroup:/system.slice/app.service',
@@ -14,13 +13,16 @@ const ONE_WAITING_CONNECTION = [
   '',
 ].join('\n');
 
+const NO_LISTENERS = 'plasmatop:listeners\nplasmatop:end\n';
+
 const exited = (exitCode: number, stdout = '') => ({ ok: true, exitCode, stdout, stderr: '' });
 
 /** Runs the collector twice, and returns the name in each result. A second lookup would find the name. */
 const namesAfter = async (firstLookup: object) => {
   const lookups = [firstLookup, exited(0, '203.0.113.10    api.example\n')];
   const connection = {
-    runLine: async () => exited(0, ONE_WAITING_CONNECTION),
+    runLine: async (line: string) =>
+      exited(0, line.includes('listeners') ? NO_LISTENERS : ONE_WAITING_CONNECTION),
     run: async () => lookups.shift(),
     state: () => ({ state: 'up' }),
   };
@@ -41,4 +43,15 @@ it('a name lookup that was cancelled is repeated at the next reading', async () 
 
 it('a host for which the resolver has no name is not looked up again', async () => {
   expect(await namesAfter(exited(2))).toEqual([[undefined], [undefined]]);
+});
+
+it('reports no waits if the listening sockets cannot be read, because the direction of a connection is then unknown', async () => {
+  const runLine = async (line: string) =>
+    line.includes('listeners')
+      ? { ok: false, failure: { kind: 'timeout' } }
+      : exited(0, ONE_WAITING_CONNECTION);
+  const connection = { runLine, run: async () => exited(2), state: () => ({ state: 'up' }) };
+  expect((await collectorOn(waitsCollector, connection, { units: ['app.service'] })())?.waits ?? []).toEqual(
+    [],
+  );
 });
