@@ -175,7 +175,8 @@ export const SERVICES: readonly ServiceFacts[] = [
     backend: 'flaredb: users, roles, tokens',
     start: '5 s after flaredb',
     endpoints: [['https://host:8080/health', ...HEALTHY, 'database: connected', 'version: e.g. 1.0.0']],
-    impact: ['✗ New API requests fail', '⚠ Existing sessions valid', '⚠ Internal services unaffected'],
+    // The document marks the two reassurances with ⚠.
+    impact: ['✗ New API requests fail', '✓ Existing sessions valid', '✓ Internal services unaffected'],
     mitigations: ['Token cache (TTL)', 'Multiple instances', 'Load balanced'],
   },
   {

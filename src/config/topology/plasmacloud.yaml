@@ -203,8 +203,9 @@ services:
     impact:
       # "API access requires IAM tokens", so nothing can be created either.
       - { severity: lost, text: New API requests fail, capabilities: [authentication, create-vms, networks, volumes] }
-      - { severity: degraded, text: Existing sessions valid, capabilities: [authentication] }
-      - { severity: degraded, text: Internal services unaffected, capabilities: [authentication] }
+      # The document marks these two as warnings, although they say what goes on working.
+      - { severity: works, text: Existing sessions valid, capabilities: [authentication] }
+      - { severity: works, text: Internal services unaffected, capabilities: [authentication] }
     interchangeable: true
     mitigations:
       - { text: Cached tokens remain valid until they expire, when: loss, capabilities: [authentication] } # Token cache (TTL)

@@ -128,7 +128,10 @@ export const topologyLossText = (
   const rows = topology.services
     .filter(({ name }) => impacts.get(name)?.kind === 'lost')
     .flatMap(({ impact }) => impact)
-    .filter((row) => row.severity !== 'works' && row.capabilities.length > 0);
+    // What still works matters here only if it qualifies a loss.
+    .filter(({ severity, capabilities: ids }) =>
+      severity === 'works' ? lost.some(({ id }) => ids.includes(id)) : ids.length > 0,
+    );
   const [first] = rows;
   const isSingleSentence = rows.every(({ text, severity }) => text === first?.text && severity === 'lost');
   const coversAllLost = lost.every(({ id }) => rows.some((row) => row.capabilities.includes(id)));

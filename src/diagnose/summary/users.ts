@@ -16,9 +16,10 @@ import type { Finding } from '../../model/finding.ts';
 import { causesOf, hasOnlyAnomaly } from '../../model/finding.ts';
 import { serves } from '../../model/health-conditions.ts';
 import { isNodeUnreachable, membersOf } from '../../model/lookup.ts';
+import { sortByScores } from '../../model/sort-by-scores.ts';
 import { formatAge, formatClock } from '../../model/text/durations.ts';
 import { plural } from '../../model/text/phrases.ts';
-import { serviceByName, serviceTitle } from '../../model/topology/graph.ts';
+import { dependentsOf, isHardDependency, serviceByName, serviceTitle } from '../../model/topology/graph.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import { tightestQuorum } from '../health/rollup.ts';
 import { hasNoUserImpact } from '../impact/evidence.ts';
@@ -80,6 +81,24 @@ const serviceCapacityText = ({ name, quorum }: ServiceState, cluster: ClusterHea
   return `No user impact: ${quorum ? `quorum ${quorum.votes} of ${quorum.expected}` : worksOnText(name, cluster)}.`;
 };
 
+/**
+ * The services that have lost instances, by how much that is likely to matter to users: first one that is gone although
+ * another needs it, and then the highest, which is the nearest to the users.
+ */
+const weakenedServices = (cluster: ClusterHealth): readonly ServiceName[] => {
+  const { topology } = cluster;
+  const shareOf = (name: ServiceName): number =>
+    healthyCount(membersOf(cluster, name)) / membersOf(cluster, name).length;
+  return sortByScores(
+    [...cluster.services.keys()].filter((name) => shareOf(name) < 1),
+    (name) => [
+      Number(shareOf(name) === 0 && dependentsOf(topology, name).some(isHardDependency)),
+      serviceByName(topology, name)?.level ?? 0,
+      -shareOf(name),
+    ],
+  );
+};
+
 /** Says what still works after a fault of whole nodes, of steps or of several services. */
 const clusterCapacityText = (cluster: ClusterHealth): string => {
   if (hasNoUserImpact(cluster)) {
@@ -99,21 +118,13 @@ const clusterCapacityText = (cluster: ClusterHealth): string => {
     verdict === 'unknown' && !isNodeUnreachable(cluster, node);
   if ([...cluster.instances.values()].some(isNotYetKnown))
     return 'The state of the other nodes is not known yet.';
-  // Of equally weak services, the highest is the nearest to the users.
-  const levelOf = (name: ServiceName): number => serviceByName(cluster.topology, name)?.level ?? 0;
-  const [weakest, ...otherServices] = services
-    .map(({ name }) => ({
-      name,
-      share: healthyCount(membersOf(cluster, name)) / membersOf(cluster, name).length,
-    }))
-    .filter(({ share }) => share < 1)
-    .toSorted((a, b) => a.share - b.share || levelOf(b.name) - levelOf(a.name));
+  const [weakest, ...otherServices] = weakenedServices(cluster);
   if (weakest === undefined) return NOT_KNOWN;
   const moreText =
     otherServices.length === 0
       ? ''
       : `; ${plural(otherServices.length, 'other service')} also lost instances`;
-  return `${worksOnText(weakest.name, cluster)}${moreText}.`;
+  return `${worksOnText(weakest, cluster)}${moreText}.`;
 };
 
 /** The effect of a fault for which the impact matrix predicts nothing. */

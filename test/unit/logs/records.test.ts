@@ -218,6 +218,9 @@ it.each([
   '7:M 31 Dec 2026 07:59:16.194 # %',
   '2026-12-31 07:59:16.194000+00:00 [error] <0.230.0> %',
   `ERROR request_id=${ID} %`,
+  '7fa5b34c11c0 -1 bluestore(/var/lib/ceph/osd/ceph-0) %',
+  "[proxy_fcgi:error] [pid 77] [client <address>:53486] AH01071: Got error 'PHP message: %",
+  '[05-Jan-2027 19:12:36] NOTICE: %',
   `level=error trace=${ID} msg="%"`,
 ])('strips the timestamp, level and other prefixes from %s', (template) => {
   const message = 'Permission to write the image denied';
