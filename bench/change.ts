@@ -8,7 +8,7 @@ import type { Session } from '../test/e2e/driver.ts';
 import { inTurn, type Setting, SIZE, withCleanup, withConsole } from './builds.ts';
 import { type Figure, percentile } from './statistics.ts';
 
-const RUNNING = /▸ k8shost +● ok/;
+const RUNNING = /▸ k8shost .*● ok/;
 const STOPPED = /▸ k8shost .*✖/;
 /** The simulated time that the unit needs to stop, and to start and become healthy. */
 const STOP_MS = 1000;

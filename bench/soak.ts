@@ -68,7 +68,7 @@ const injectAndRepair = async (
   // The header may still warn of a fault that keeps returning, but every service in the tree must have recovered.
   await sleep(RECOVERY_MS);
   await session.until(
-    (screen) => screen.match(/─[▸▾] \w+ +● ok/gu)?.length === builtinTopology().services.length,
+    (screen) => screen.match(/─[▸▾] \w+ .*● ok/gu)?.length === builtinTopology().services.length,
     300_000,
   );
 };

@@ -414,6 +414,7 @@ const modeOf = (config: Config, source: Mode['source'], { readOnly, needsReason 
   ...(config.commands && { commands: config.commands }),
   banner: config.ui.banner,
   ...(config.hint !== undefined && { hint: config.hint }),
+  ...(config.scenarios && { scenarios: config.scenarios }),
   ...(config.isFleet ? { isFleet: true } : {}),
   ...noRecordingReason(config),
 });

@@ -24,6 +24,8 @@ export type CommandContext<
   readonly random: () => number;
   /** Replaces ssh and the checks. If absent, the real ones are used. */
   readonly network?: Network;
+  /** Set by the demo. The console calls it with the scenario that the operator has chosen, and then closes. */
+  readonly onScenario?: (name: string) => void;
   /** Aborted by the first SIGINT, SIGTERM or SIGHUP. */
   readonly stopped: AbortSignal;
   /**

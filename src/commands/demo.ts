@@ -3,7 +3,8 @@ import { copyFile, readFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { builtinTopology } from '../config/topology/builtin.ts';
 import { MAX_NODES, scenarioNamed, scenarios } from '../demo/sim/scenarios.ts';
-import { defineCommand, exitCode, refusal } from './command.ts';
+import type { Demo } from '../demo/start.ts';
+import { type CommandContext, defineCommand, exitCode, refusal } from './command.ts';
 import { choice, consoleFlags, file, speed, wholeNumber } from './command-line/flags.ts';
 import { untilAborted } from './live.ts';
 import { readConfig } from './load-config.ts';
@@ -38,71 +39,124 @@ const copyConfig = async (from: string, to: string): Promise<void> => {
   });
 };
 
+/** What a bare `plasmatop demo` plays: three nodes boot, a join fails, and one key repairs it, in about a minute. */
+const STORY = 'join-failure';
+
+const FLAGS = {
+  nodes: { type: wholeNumber(1, MAX_NODES), help: `number of nodes, 1 to ${MAX_NODES} (default 3)` },
+  scenario: { type: scenarioName, help: 'what happens in the cluster; see below' },
+  speed: { type: speed, help: 'speed of time in the cluster (default 1)' },
+  ...consoleFlags,
+  headless: { help: 'run the cluster without the console, until stopped' },
+  'config-out': { type: file, help: 'also write the configuration to FILE' },
+} as const;
+
+type Context = CommandContext<typeof FLAGS>;
+type Name = (typeof ALL_SCENARIOS)[number]['name'];
+
+const DEFAULT_NODES = 3;
+const minNodesOf = (scenario: string): number => scenarioNamed(scenario)?.minNodes ?? 1;
+
+/** The scenarios that the palette offers. */
+const playableScenarios = ({ flags: { nodes = DEFAULT_NODES } }: Context) =>
+  ALL_SCENARIOS.flatMap(({ name }) => (nodes >= minNodesOf(name) ? name : []));
+
+/** The scenario with which the demo opens. Throws a `Refusal` if the flags do not suit it. */
+const firstScenario = ({ flags }: Context): Name => {
+  const { nodes = DEFAULT_NODES, headless } = flags;
+  const { scenario = headless || nodes < minNodesOf(STORY) ? 'steady' : STORY } = flags;
+  const flag = scenario === WEB_SITE.name && SIMULATION_FLAGS.find((name) => flags[name]);
+  if (flag) throw refusal(`${scenario} is a recording`, `Leave out --${flag}`);
+  const minNodes = minNodesOf(scenario);
+  if (nodes < minNodes) throw refusal(`${scenario} needs ${minNodes} nodes`, `Add --nodes ${minNodes}`);
+  return scenario;
+};
+
+/** The context for a console, in which --nodes would name hosts. */
+const withConsoleFlags = (context: Context, config?: string): CommandContext => {
+  const { nodes: _nodes, scenario: _scenario, speed: _speed, ...flags } = context.flags;
+  return { ...context, flags: { ...flags, config } };
+};
+
+const serveHeadless = async (cluster: Demo, { stdout, stopped }: Context): Promise<number> => {
+  const lines = [
+    `config  ${cluster.configFile}`,
+    `watch   plasmatop --config ${cluster.configFile}`,
+    `ssh     ssh -F ${cluster.sshConfigFile} ${cluster.nodes[0]}`,
+    'Serving until stopped (Ctrl-C).',
+  ];
+  stdout.write(`${lines.join('\n')}\n`);
+  await untilAborted(stopped);
+  return exitCode.ok;
+};
+
+const openConsole = async (cluster: Demo, context: Context): Promise<number> => {
+  const consoleContext = withConsoleFlags(context, cluster.configFile);
+  const config = readConfig(consoleContext);
+  const { runConsole } = await import('./console/console.ts');
+  const { loadDemoTrends } = await import('../demo/initial-trends.ts');
+  // The recordings go into the demo's temporary directory, so that they are removed with it.
+  const record = { ...config.record, directory: join(dirname(cluster.configFile), 'recordings') };
+  const demoConfig = {
+    ...config,
+    record,
+    hint: cluster.world.scenario.hint,
+    scenarios: playableScenarios(context),
+  };
+  return runConsole(demoConfig, 'demo', consoleContext, ({ store }) => {
+    loadDemoTrends(store, cluster.world);
+    return { stop: () => {} };
+  });
+};
+
+/** Plays one scenario until its console closes, and resolves with the exit code. */
+const play = async (scenario: Name, context: Context): Promise<number> => {
+  const { clock, random, cwd, flags } = context;
+  const { nodes = DEFAULT_NODES, speed = 1 } = flags;
+  if (scenario === WEB_SITE.name) {
+    const { replayWebSite } = await import('./replay/web-site.ts');
+    return replayWebSite(withConsoleFlags(context), speed, playableScenarios(context));
+  }
+  const { startDemo } = await import('../demo/start.ts');
+  // Scripts that use a headless demo expect the same logs at any time.
+  const hasRoutine = !flags.headless;
+  const topology = builtinTopology();
+  const cluster = await startDemo({ nodes, scenario, speed, clock, random, topology, hasRoutine });
+  try {
+    if (flags['config-out'] !== undefined) {
+      const copyPath = resolve(cwd, flags['config-out']);
+      await copyConfig(cluster.configFile, copyPath);
+      trustWritten(copyPath, context);
+    }
+    return await (flags.headless ? serveHeadless : openConsole)(cluster, context);
+  } finally {
+    await cluster.stop();
+  }
+};
+
+/** Plays a scenario, and then each one that the operator chooses in the palette. */
+const playFrom = async (scenario: Name, context: Context): Promise<number> => {
+  let chosenName: string | undefined;
+  const onScenario = (name: string): void => {
+    chosenName = name;
+  };
+  const code = await play(scenario, { ...context, onScenario });
+  const next = ALL_SCENARIOS.find(({ name }) => name === chosenName);
+  if (next === undefined || context.stopped.aborted) return code;
+  return playFrom(next.name, context);
+};
+
 export const command = defineCommand({
-  flags: {
-    nodes: { type: wholeNumber(1, MAX_NODES), help: `number of nodes, 1 to ${MAX_NODES} (default 3)` },
-    scenario: { type: scenarioName, help: 'what happens in the cluster; see below' },
-    speed: { type: speed, help: 'speed of time in the cluster (default 1)' },
-    ...consoleFlags,
-    headless: { help: 'run the cluster without the console, until stopped' },
-    'config-out': { type: file, help: 'also write the configuration to FILE' },
-  },
+  flags: FLAGS,
   without: ['config', 'topology'],
   sections: [{ title: 'Scenarios', rows: ALL_SCENARIOS.map(({ name, description }) => [name, description]) }],
   examples: [
-    ['plasmatop demo', 'three healthy nodes'],
-    ['plasmatop demo --scenario first-boot --speed 2', 'a first boot, at double speed'],
-    ['plasmatop demo --headless --config-out demo.yaml', 'for use with other commands: --config demo.yaml'],
+    ['plasmatop demo', 'three nodes boot, and a join fails; the palette starts other scenarios'],
+    ['plasmatop demo --scenario steady', 'three healthy nodes'],
+    [
+      'plasmatop demo --headless --config-out demo.yaml',
+      'healthy nodes for other commands: --config demo.yaml',
+    ],
   ],
-  run: async (context) => {
-    const { stdout, clock, random, stopped, cwd } = context;
-    const { nodes = 3, scenario = 'steady', speed = 1, ...flags } = context.flags;
-    if (scenario === WEB_SITE.name) {
-      const flag = SIMULATION_FLAGS.find((name) => context.flags[name]);
-      if (flag !== undefined) throw refusal(`${scenario} is a recording`, `Leave out --${flag}`);
-      return (await import('./replay/web-site.ts')).replayWebSite({ ...context, flags }, speed);
-    }
-    const minNodes = scenarioNamed(scenario)?.minNodes ?? 1;
-    if (nodes < minNodes) throw refusal(`${scenario} needs ${minNodes} nodes`, `Add --nodes ${minNodes}`);
-    const { startDemo } = await import('../demo/start.ts');
-    const topology = builtinTopology();
-    // Scripts that use a headless demo expect the same logs at any time.
-    const hasRoutine = !flags.headless;
-    const cluster = await startDemo({ nodes, scenario, speed, clock, random, topology, hasRoutine });
-    try {
-      if (flags['config-out'] !== undefined) {
-        const copyPath = resolve(cwd, flags['config-out']);
-        await copyConfig(cluster.configFile, copyPath);
-        trustWritten(copyPath, context);
-      }
-      if (flags.headless) {
-        const lines = [
-          `config  ${cluster.configFile}`,
-          `watch   plasmatop --config ${cluster.configFile}`,
-          `ssh     ssh -F ${cluster.sshConfigFile} ${cluster.nodes[0]}`,
-          'Serving until stopped (Ctrl-C).',
-        ];
-        stdout.write(`${lines.join('\n')}\n`);
-        await untilAborted(stopped);
-        return exitCode.ok;
-      }
-      const consoleContext = { ...context, flags: { ...flags, config: cluster.configFile } };
-      const config = { ...readConfig(consoleContext), hint: cluster.world.scenario.hint };
-      const { runConsole } = await import('./console/console.ts');
-      const { loadDemoTrends } = await import('../demo/initial-trends.ts');
-      // The recordings go into the demo's temporary directory, so that they are removed with it.
-      const directory = join(dirname(cluster.configFile), 'recordings');
-      return await runConsole(
-        { ...config, record: { ...config.record, directory } },
-        'demo',
-        consoleContext,
-        ({ store }) => {
-          loadDemoTrends(store, cluster.world);
-          return { stop: () => {} };
-        },
-      );
-    } finally {
-      await cluster.stop();
-    }
-  },
+  run: async (context) => playFrom(firstScenario(context), context),
 });

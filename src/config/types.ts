@@ -78,4 +78,6 @@ export type Config = {
   readonly commands?: readonly CustomCommand[];
   /** Set only by the demo: what to try in its scenario. */
   readonly hint?: string;
+  /** Set only by the demo: the scenarios that the palette can start. */
+  readonly scenarios?: readonly string[];
 };

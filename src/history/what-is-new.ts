@@ -179,6 +179,14 @@ const weightOf = ({ event, severity }: NewsEntry): number => {
   return event.report.unit === undefined ? 3 : 1;
 };
 
+/** Whether the entry is a change on a node, such as an edited file, a command or a restart, and no line of a log. */
+export const isChange = ({ event }: NewsEntry): boolean =>
+  isNodeEvent(event) && event.report.line === undefined;
+
+/** On a quiet day, ordinary log lines would otherwise push out the last changes. */
+const quietWeightOf = (entry: NewsEntry): number =>
+  Number(entry.severity !== 'info' || isChange(entry) || isEvidence(entry.event));
+
 const keyOfSource = ({ event, source }: NewsEntry): string =>
   isNodeEvent(event) && event.report.line === undefined
     ? event.report.label
@@ -212,7 +220,7 @@ export const rankedNews = (cluster: Cluster, events: readonly ClusterEvent[]): r
       }),
   );
   const ageMs = ({ atMs }: NewsEntry): number => cluster.atMs - atMs;
-  if (window === undefined) return byImportance(entries, () => 0, ageMs);
+  if (window === undefined) return byImportance(entries, quietWeightOf, ageMs);
   // A long incident may get worse at any time, so the latest entries count as much as those at the onset.
   const distanceMs = (entry: NewsEntry): number =>
     Math.min(Math.abs(entry.atMs - window.onsetMs), ageMs(entry));

@@ -18,6 +18,8 @@ export type RemotePageRequest = {
   readonly kind: RemotePageKind;
   /** For `output` and `inspection`, the command and its nodes: "uptime on 3 nodes". For `unit`, the unit's name. */
   readonly service: string;
+  /** On the page of a timer: the service that it starts. */
+  readonly job?: string | undefined;
   /** Undefined for the service as a whole. */
   readonly node: string | undefined;
   /** Only for the `output` of an ad hoc command: the object in its plan, by which its action finds this page. */

@@ -3,6 +3,9 @@
 import type { NodeName } from './inventory.ts';
 import type { LogLine } from './observation.ts';
 
+/** How the last run of a job has ended. `killed` and an exit code do not count as failures for systemd, or no longer. */
+export type LastRun = 'ok' | 'failed' | 'running' | 'killed' | `exit ${number}`;
+
 /** One sanitised unit. Values that systemd does not report are undefined. Times are epoch ms by the node's clock. */
 export type ListedUnit = {
   readonly unit: string;
@@ -15,6 +18,8 @@ export type ListedUnit = {
   readonly sinceMs?: number | undefined;
   /** The service that an active timer starts. */
   readonly job?: string | undefined;
+  /** Absent if that service has not run since the boot. */
+  readonly lastRun?: LastRun | undefined;
   /** When a timer runs next. */
   readonly nextMs?: number | undefined;
   readonly bytes?: number | undefined;

@@ -180,7 +180,7 @@ const SIGKILL = 9;
 /**
  * The values of `execMainCode`, which is systemd's `ExecMainCode`. All values above `CLD_EXITED` stand for a signal.
  */
-const CLD_EXITED = 1;
+export const CLD_EXITED = 1;
 const CLD_KILLED = 2;
 
 /** Whether the process ended by itself. If it was killed from outside, its last log lines are not the reason. */

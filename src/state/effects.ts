@@ -43,6 +43,8 @@ export type Effect =
       readonly reason?: string;
     }
   | { readonly kind: 'quit' }
+  /** Replaces the demo's cluster by that of another scenario. */
+  | { readonly kind: 'start-scenario'; readonly name: string }
   /** Stops the process, and gives the terminal to the shell until the shell continues it; answered with `returned`. */
   | { readonly kind: 'suspend' }
   /** Makes a plan from the live cluster; answered with the event `planned`. */

@@ -20,6 +20,8 @@ export type PaletteChoice =
   | { readonly kind: 'command'; readonly command: Command; readonly on?: ResourceId }
   /** Moves the cursor to this row. */
   | { readonly kind: 'go'; readonly to: ResourceId }
+  /** Starts this scenario of the demo. */
+  | { readonly kind: 'scenario'; readonly name: string }
   /** Shows the moment at this time of day, ms since midnight. */
   | { readonly kind: 'travel'; readonly ofDayMs: number };
 

@@ -3,13 +3,19 @@
 /** `help` is a sentence for the help and the docs. */
 export const MAIN_VIEW_SPECS = {
   tree: { title: 'tree', help: 'Open the tree: the services, and what is wrong with them.' },
-  nodes: { title: 'nodes', help: 'Open the nodes: every service on every node, and the connections.' },
+  nodes: {
+    title: 'nodes',
+    synonyms: ['hosts'],
+    help: 'Open the nodes: every service on every node, and the connections.',
+  },
   units: {
     title: 'units',
+    synonyms: ['top', 'timers', 'list-units', 'failed'],
     help: 'Open the units: all units and timers of all nodes, watched or not, the failed ones first.',
   },
   events: {
     title: 'events',
+    synonyms: ['history', 'changes'],
     help: 'Open the events: every change of a status and every action, newest first.',
   },
   'first-boot': {

@@ -97,6 +97,8 @@ export const runChoice = (state: AppState, choice: PaletteChoice): StateChange =
   switch (choice.kind) {
     case 'travel':
       return { state: closedState, effects: [{ kind: 'travel', to: { ofDayMs: choice.ofDayMs } }] };
+    case 'scenario':
+      return { state: closedState, effects: [{ kind: 'start-scenario', name: choice.name }] };
     case 'go':
       return goTo(closedState, choice.to);
     case 'command':

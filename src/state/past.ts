@@ -34,7 +34,7 @@ export const withLaterEvents = (state: AppState, laterEvents: readonly ClusterEv
 
 /** Returns the view settings that carry over between the present and the past. */
 const viewSettingsOf = (ui: Ui): Partial<Ui> => ({
-  ...pick(ui, 'unfolded', 'bootNode', 'helpInFull', 'treeMode', 'filter', 'otherFilter', 'history'),
+  ...pick(ui, 'unfolded', 'bootNode', 'helpInFull', 'treeMode', 'filter', 'savedFilters', 'history'),
   // The present may return while the operator types. The palette stays open, so letters do not act as keys.
   palette: ui.palette,
 });

@@ -22,6 +22,7 @@ import { runCommand } from './keys/run-command.ts';
 import { addLogBatches, closeLogs, reopenLogs } from './logs/reduce.ts';
 import { maintenanceExpiryNotice } from './maintenance.ts';
 import { pinCursorIfUsed } from './move.ts';
+import { followNewOutage } from './new-outage.ts';
 import { type Outcome, outcomeOf, type StateChange, withTopView, withUi } from './outcome.ts';
 import { keepSelection, runChoice } from './palette.ts';
 import { withLaterEvents, withViewSettings } from './past.ts';
@@ -108,7 +109,7 @@ const undoEsc = (state: AppState, before: AppState): StateChange => {
       'stack',
       'remembered',
       'filter',
-      'otherFilter',
+      'savedFilters',
       'helpInFull',
       'marks',
       'acknowledged',
@@ -154,10 +155,10 @@ const apply = (state: AppState, event: AppEvent): StateChange => {
         ...advanceTime(state, event),
         facts: applyObservations(state.facts, event.observations),
       });
-      return autoSwitchBootView(keepCursorInPlace(state, expireNotice(withTrends(evaluatedState))));
+      return autoSwitchBootView(withCursorAfterChange(state, expireNotice(withTrends(evaluatedState))));
     }
     case 'tick':
-      return keepCursorInPlace(state, expireNotice(reevaluate(advanceTime(state, event))));
+      return withCursorAfterChange(state, expireNotice(reevaluate(advanceTime(state, event))));
     case 'moment':
       return keepCursorInPlace(state, withHeaderHistory(state, applyMoment(state, event)));
     case 'later':
@@ -282,6 +283,7 @@ const runKeyCommand = (state: AppState, run: (state: AppState) => StateChange): 
     notice: undefined,
     ignored: undefined,
     isMoving: false,
+    lastInputMs: state.nowMs,
   });
   const outcome = closeLogs(outcomeOf(run(cleared)));
   return withNoticeOf({ ...outcome, state: pinCursorIfUsed(state, outcome) });
@@ -316,6 +318,9 @@ const keepCursorInPlace = (before: AppState, after: AppState): AppState => {
   const scroll = scrollToShow(frame.scroll + rowShift, index, after.ui.bodyRows, ids.length);
   return withTopView(after, { scroll });
 };
+
+const withCursorAfterChange = (before: AppState, after: AppState): AppState =>
+  followNewOutage(before, keepCursorInPlace(before, after));
 
 const withNotice = (state: AppState, text: string, tone: NoticeTone): AppState =>
   withUi(state, { notice: { text, tone, untilMs: state.nowMs + NOTICE_MS } });

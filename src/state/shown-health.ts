@@ -31,6 +31,10 @@ export type Shown<State> = State & { readonly mark?: Verdict };
 
 export const markOf = ({ mark, verdict }: Shown<{ readonly verdict: Verdict }>): Verdict => mark ?? verdict;
 
+/** The word beside the mark. A cause with the mark of an outage still runs, so it is neither "down" nor "degraded". */
+export const wordOf = ({ mark, verdict }: Shown<{ readonly verdict: Verdict }>): string =>
+  mark === undefined ? verdict : 'faulty';
+
 export type ShownHealth = {
   readonly instances: ReadonlyMap<InstanceId, Shown<InstanceState>>;
   readonly services: ReadonlyMap<string, Shown<ServiceState>>;

@@ -183,8 +183,8 @@ export type Ui = {
   /** The node whose boot chart the operator has chosen; empty if the chart was folded. */
   readonly bootNode?: NodeName;
   readonly filter: { readonly text: string; readonly editing: boolean };
-  /** The units view has its own filter. This field holds the text of whichever filter is not on the screen. */
-  readonly otherFilter: string;
+  /** Each view has its own filter. These are the texts of the views that are not on the screen. */
+  readonly savedFilters: ReadonlyMap<ViewId, string>;
   /** The help explains each key; otherwise it shows the card of keys. */
   readonly helpInFull: boolean;
   readonly unitSort: UnitSort;
@@ -209,6 +209,8 @@ export type Ui = {
   readonly ignored: IgnoredKeys | undefined;
   /** True until the cursor has rested. Meanwhile, only the rows of the list are rendered. */
   readonly isMoving: boolean;
+  /** The state's time at the last key, click or turn of the wheel. */
+  readonly lastInputMs?: number;
   /** Rows of the body, for paging and for keeping the cursor visible. */
   readonly bodyRows: number;
   /** Measured by the open view: how many lines a page can scroll, or how many log rows fill the screen. */
@@ -236,6 +238,8 @@ export type Mode = {
   readonly banner?: string;
   /** Says what to try in a demo. It is shown below the view until the first action. */
   readonly hint?: string;
+  /** The names of the scenarios that the palette of a demo can start. */
+  readonly scenarios?: readonly string[];
   /** Only Prometheus knows the nodes. */
   readonly isFleet?: true;
   /** Why there is no past to look at: "recording is off: …". */

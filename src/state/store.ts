@@ -44,7 +44,7 @@ export const initialState = (init: AppInit): AppState => {
       remembered: new Map(),
       unfolded: new Set(),
       filter: { text: '', editing: false },
-      otherFilter: '',
+      savedFilters: new Map(),
       helpInFull: false,
       unitSort: 'state',
       marks: new Set(),

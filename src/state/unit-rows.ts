@@ -40,6 +40,7 @@ export type UnitRow = UnitOnNode & {
 export const unitVerdict = (listed: UnitOnNode['listed']): Verdict | undefined => {
   if ((listed.verdict ?? 'ok') !== 'ok') return listed.verdict;
   if (hasFailed(listed)) return 'down';
+  if (listed.lastRun === 'failed') return 'degraded';
   if (isRunning(listed)) return 'ok';
   return isInactive(listed) ? undefined : 'starting';
 };
@@ -161,7 +162,10 @@ const sortedGroups = (units: readonly UnitOnNode[], sort: UnitSort): readonly Un
   const sortKeyOf = ({ listed }: UnitOnNode): number => SORT_KEYS[sort](listed) ?? -1;
   const largestFirst = (one: UnitOnNode, other: UnitOnNode): number => sortKeyOf(other) - sortKeyOf(one);
   const groups = [...Map.groupBy(units, ({ listed }) => listed.unit)].flatMap(([unit, unitOnNodes]) => {
-    const byState = Map.groupBy(unitOnNodes, ({ listed }) => `${unitVerdict(listed)} ${listed.sub}`);
+    const byState = Map.groupBy(
+      unitOnNodes,
+      ({ listed }) => `${unitVerdict(listed)} ${listed.sub} ${listed.lastRun}`,
+    );
     return [...byState.values()].flatMap((members) => {
       // The id names a node and no state, so that the cursor stays with a unit that is stopped or repaired.
       const id = `unit:${unit} ${members[0]?.node}`;

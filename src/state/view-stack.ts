@@ -74,12 +74,17 @@ const rememberedViews = (ui: Ui): Ui['remembered'] => {
   return frames;
 };
 
-/** Replaces the stack. The units view has a separate filter, so entering or leaving that view swaps the filters. */
+/** The view whose filter is in `ui.filter`: the top one, or the one below the open pages. */
+export const filteredView = (stack: Ui['stack']): ViewId =>
+  (stack.findLast(({ view }) => !isPage(view)) ?? stack[0]).view;
+
+/** Replaces the stack. Each view has its own filter, so that a filter never hides rows where nobody has typed it. */
 const withStack = (state: AppState, stack: Ui['stack']): AppState => {
   const { ui } = state;
-  const showsUnits = (frames: Ui['stack']) => frames.findLast(({ view }) => !isPage(view))?.view === 'units';
-  const swappedFilters = { filter: { text: ui.otherFilter, editing: false }, otherFilter: ui.filter.text };
-  const filters = showsUnits(stack) !== showsUnits(ui.stack) && swappedFilters;
+  const [from, to] = [filteredView(ui.stack), filteredView(stack)];
+  const savedFilters = new Map(ui.savedFilters).set(from, ui.filter.text);
+  const filter = { text: savedFilters.get(to) ?? '', editing: false };
+  const filters = from !== to && { filter, savedFilters };
   return withUi(state, { stack, remembered: rememberedViews(ui), pageLines: 0, ...filters });
 };
 

@@ -47,6 +47,14 @@ export const plainCells = ({ time, nodes, source, text, count }: NewsRow): reado
   count ? `${text} (${count})` : text,
 ];
 
+const CHANGED = ' changed';
+
+/** A list of files keeps its verb, without which it would say nothing. */
+const clipText = (text: string, columns: number): string =>
+  text.endsWith(CHANGED)
+    ? `${clip(text.slice(0, -CHANGED.length), columns - CHANGED.length)}${CHANGED}`
+    : clip(text, columns);
+
 /** Clips the cells so that each row fits into `columns`. */
 export const fitNewsRows = (rows: readonly NewsRow[], columns: number): readonly NewsRow[] => {
   const narrowed = rows.map((row) => ({
@@ -62,6 +70,6 @@ export const fitNewsRows = (rows: readonly NewsRow[], columns: number): readonly
   const textColumns = columns - columnsOf('time') - columnsOf('nodes') - columnsOf('source');
   return narrowed.map((row) => ({
     ...row,
-    text: clip(row.text, textColumns - (row.count ? width(row.count) + GAP : 0)),
+    text: clipText(row.text, textColumns - (row.count ? width(row.count) + GAP : 0)),
   }));
 };

@@ -5,7 +5,15 @@ import type { Action, ActionOutcome } from '../model/action.ts';
 import { hasNoRights } from '../model/actions/permissions.ts';
 import { singleActionOf } from '../model/actions/rollouts.ts';
 import { isGoodOutcome } from '../model/actions/verbs.ts';
-import type { CapabilityStatus, Cluster, InstanceState, PushedEvents, Verdict } from '../model/cluster.ts';
+import type {
+  CapabilityStatus,
+  CheckFacts,
+  CheckState,
+  Cluster,
+  InstanceState,
+  PushedEvents,
+  Verdict,
+} from '../model/cluster.ts';
 import type { NodeName } from '../model/inventory.ts';
 import { isStandby, isSystemdSilent } from '../model/lookup.ts';
 import type { NodeRights, SshState } from '../model/observation.ts';
@@ -37,6 +45,15 @@ export const isNodeDead = ({ nodes }: Cluster, name: NodeName): boolean => {
 /** The verdict that an instance's mark shows. */
 export const displayedVerdict = (instance: Shown<InstanceState>, cluster: Cluster): Verdict =>
   isNodeDead(cluster, instance.node) ? 'down' : markOf(instance);
+
+/** The mark and the word of a check. A failure that is not yet confirmed leaves the verdict, but is not shown as "ok". */
+export const checkStatus = (
+  { verdict }: CheckState,
+  facts: CheckFacts | undefined,
+): { readonly verdict: Verdict; readonly word: string } =>
+  verdict === 'ok' && facts?.last?.ok === false
+    ? { verdict: 'unknown', word: 'checking again' }
+    : { verdict: verdict === 'failing' ? 'down' : verdict, word: verdict };
 
 const STATUS_MAX_CHARS = 9;
 

@@ -1,12 +1,15 @@
 /** Walks through README.md, key by key, in the demo as a newcomer starts it. */
 import { readFileSync } from 'node:fs';
 import { expect, it, onTestFinished } from 'vitest';
+import { paletteKeys } from '../helpers/keys.ts';
 import {
+  ARE_HEALTHY,
   CAUSE_LABEL,
   lostQuorumSentence,
   noQuorum,
   pattern,
   patternWith,
+  READY_FOR_YES,
   readLogStep,
 } from '../helpers/screen-text.ts';
 import { launch } from './driver.ts';
@@ -19,7 +22,25 @@ const LOST_QUORUM_HEADER = patternWith(
  * test/sim/reference.test.ts checks that figure in virtual time.
  */
 const FAILING_REQUESTS = /^ {3}\d+ % of requests fail /mu;
-const TREE = /SERVICE +STATE/u;
+const TREE = /SERVICE +NEEDS +STATE/u;
+
+it('the demo opens with a failing join that the hinted key repairs, and its palette starts other scenarios', async () => {
+  const session = launch({ args: ['demo', '--speed', '8'], columns: 100, rows: 30 });
+  onTestFinished(session.dispose);
+  await session.until(/join refused.*F fix.*Try: when a join has failed, press F/su);
+  await session.press('F');
+  await session.until(READY_FOR_YES);
+  await session.press('ctrl-y');
+  await session.until(patternWith('su')`${ARE_HEALTHY}.*Try: press 1`);
+  await session.press('1');
+  await session.until(/Try: type :scenario/u);
+  await session.press(...paletteKeys('scenario quorum-loss'));
+  await session.until(LOST_QUORUM_HEADER);
+  await session.press(...paletteKeys('scenario web-site'));
+  await session.until(/A real recording/u);
+  session.type('q');
+  expect(await session.exited).toMatchObject({ code: 0 });
+});
 
 it('the quorum-loss demo shows the screen and responds to the keys that README.md describes', async () => {
   const session = launch({
@@ -37,7 +58,7 @@ it('the quorum-loss demo shows the screen and responds to the keys that README.m
   };
   await session.until(LOST_QUORUM_HEADER);
   await session.until(
-    pattern`^ demo {2}3 nodes .* live\n[\s\S]*❯├─▸ chainfire +✖ ${noQuorum(1, 3)} [\s\S]* iam +⊘ blocked`,
+    pattern`^ demo {2}3 nodes .* live\n[\s\S]*❯├─▸ chainfire +✖ ${noQuorum(1, 3)} [\s\S]* iam +flaredb +⊘ blocked`,
   );
   // systemd has given up on both nodes.
   await session.until(pattern`${readLogStep('chainfire on node02, node03')}`);

@@ -129,10 +129,7 @@ testSampleScenes([
     situation: 'quorum-lost',
     keys: ['2', 'j', 'l', ...paletteKeys('start')],
     prepare: withPlanner,
-    shows: [
-      'regained for chainfire: 1 vote now and 2 if this helps',
-      'The start limit of chainfire will be cleared first',
-    ],
+    shows: ['Quorum would be regained for chainfire.', 'The start limit of chainfire will be cleared first'],
   },
   {
     name: 'confirm-reset-failed',

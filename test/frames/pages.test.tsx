@@ -28,14 +28,21 @@ testSampleScenes([
     situation: 'quorum-lost',
     keys: [...DOWN_TO_NODE02, ENTER],
     hasSnapshot: true,
-    shows: ['affects 7 instances: chainfire@node01', 'began 14:01:51 ± 1 s', 'connect ECONNREFUSED'],
+    shows: ['affects 7 instances: chainfire@node01', 'began 14:01:51 ± 1 s', 'state failed (failed)'],
+  },
+  {
+    name: 'detail-instance-check',
+    situation: 'quorum-lost',
+    keys: [...DOWN_TO_NODE02, ENTER],
+    size: [120, 60],
+    shows: ['connect ECONNREFUSED', 'last good 14:01:50'],
   },
   {
     name: 'detail-instance-end',
     situation: 'quorum-lost',
     keys: [...DOWN_TO_NODE02, ENTER, 'G'],
     shows: [
-      '◐ k8shost (Wants=) degraded needs chainfire',
+      '◐ k8shost (Wants=) degraded: needs chainfire',
       'When Chainfire fails everywhere',
       'mitigation Stored data is replicated.',
     ],

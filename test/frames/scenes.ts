@@ -53,7 +53,8 @@ export const testScenes = <S extends Scene>(
   it.each(scenes)('the scene $name contains its expected texts', async (scene) => {
     const size = scene.size ?? STANDARD;
     const frame = await frameOf(scene, size);
-    for (const text of scene.shows) expect(frame.replaceAll(/\s+/gu, ' '), frame).toContain(text);
+    for (const text of scene.shows)
+      expect(frame.replaceAll(/\s+/gu, ' '), `missing: ${text}\n${frame}`).toContain(text);
     // Two equal frames mean that the keys of one scene no longer do anything.
     expect(namesByFrame.get(frame), 'another scene has the same frame').toBeUndefined();
     namesByFrame.set(frame, scene.name);

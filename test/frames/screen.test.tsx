@@ -311,7 +311,7 @@ describe('the screen', () => {
     expect([0, 119].map((column) => screen.cell(1, column).background)).toEqual([0xaf0000, 0xaf0000]);
     const selected = screen.lines().findIndex((line) => line.startsWith('❯'));
     expect([0, 119].map((column) => screen.cell(selected, column).background)).toEqual([0x3a3a3a, 0x3a3a3a]);
-    expect(screen.find('◐ degraded needs chainfire').color).toBe(ORANGE);
+    expect(screen.find('◐ degraded: needs chainfire').color).toBe(ORANGE);
     expect(screen.find('⊘ blocked').dim).toBe(false);
     await screen.press('j');
     expect(screen.find(`✖ ${NO_QUORUM}`).color).toBe(VERMILLION);

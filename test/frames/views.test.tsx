@@ -86,7 +86,7 @@ testSampleScenes([
     situation: 'quorum-lost',
     keys: [...paletteKeys('group'), 'l'],
     hasSnapshot: true,
-    shows: ['━ requires ┄ wants', '└┄▸ plasmavmc ◐ degraded needs chainfire'],
+    shows: ['━ requires ┄ wants', '└┄▸ plasmavmc wants chainfire, iam ◐ degraded: needs chainfire'],
   },
   {
     name: 'tree-dependencies-ascii',
@@ -104,7 +104,10 @@ testSampleScenes([
   {
     name: 'tree-node-late',
     situation: 'node-late',
-    shows: ['iam ◐ degraded 2 of 3 up ● ⊘ ●', 'Node node02 · answers ssh, but none of 10 checks in time'],
+    shows: [
+      'iam flaredb ◐ degraded: 2 of 3 up ● ⊘ ●',
+      'Node node02 · answers ssh, but none of 10 checks in time',
+    ],
   },
   { name: 'tree-node-late-wide', situation: 'node-late', size: [120, 40], shows: ['● ✖ timeout ●'] },
   {
@@ -119,9 +122,9 @@ testSampleScenes([
     name: 'tree-starting',
     situation: 'starting',
     hasSnapshot: true,
-    shows: ['Cluster is starting: 3 of 27 instances ready.', '◌ starting 0 of 3 votes'],
+    shows: ['Cluster is starting: 3 of 27 instances ready.', '◌ starting: 0 of 3 votes'],
   },
-  { name: 'tree-unseen', situation: 'unseen', shows: ['Checking 3 nodes …', '? unknown no data yet'] },
+  { name: 'tree-unseen', situation: 'unseen', shows: ['Checking 3 nodes …', '? unknown: no data yet'] },
   {
     name: 'tree-wide-glyphs',
     situation: 'wide-glyphs',
@@ -205,7 +208,7 @@ testSampleScenes([
     name: 'nodes-marked',
     situation: 'healthy',
     keys: ['2', 'l', ' ', 'j', ' '],
-    shows: ['2 instances marked · chainfire', 'node01 ● ok ssh up ◆'],
+    shows: ['2 instances marked · chainfire', 'node01 ● ok ssh up ●◆'],
   },
   {
     name: 'node-marked',
@@ -241,7 +244,11 @@ testSampleScenes([
     situation: 'quorum-lost',
     keys: ['2', 'j', 'l'],
     hasSnapshot: true,
-    shows: ['◐ chainfire, flaredb, iam, flashdns', 'chainfire on node02: details [log]'],
+    shows: [
+      'cha flr iam pla nov fls fib lig k8s',
+      'node02 ✖ down ssh up ✖ ⊘ ⊘ ◐',
+      'chainfire on node02: details [log]',
+    ],
   },
   { name: 'nodes-lost', situation: 'node-lost', keys: ['2', 'n'], shows: ['❯node02 ✖ no reply ssh fails'] },
   {
@@ -348,8 +355,8 @@ testSampleScenes([
     shows: [
       twoLeadersSentence('Chainfire', 'node01', 'node03'),
       '✖ ● ✖',
-      'node01 ✖ degraded leader',
-      'node03 ✖ degraded leader',
+      'node01 ✖ faulty leader',
+      'node03 ✖ faulty leader',
     ],
   },
   {

@@ -65,7 +65,7 @@ const SCENES: readonly WideScene[] = [
     situation: 'healthy',
     size: [200, 60],
     hasSnapshot: true,
-    shows: ['chainfire: [checks]', '─ graphs ─', 'health check, peak 8 ms'],
+    shows: ['chainfire: [checks]', '─ chainfire: graphs ─', 'health check, peak 8 ms'],
   },
   {
     name: 'hosts-node-large',
@@ -79,7 +79,7 @@ const SCENES: readonly WideScene[] = [
     name: 'hosts-tree-two-hundred',
     situation: 'two-hundred-nodes',
     size: [120, 40],
-    shows: ['node065 degraded dns check: timeout ● 196 ok'],
+    shows: ['◐ node[062-065] ● 196 ok', 'node064 ◐ degraded dns check: timeout', 'nodes, the worst first'],
   },
   {
     name: 'hosts-nodes-two-hundred',
@@ -101,7 +101,7 @@ const SCENES: readonly WideScene[] = [
     keys: ['l', 'j', 'j'],
     size: [200, 60],
     hasSnapshot: true,
-    shows: ['chainfire on node02 ✖ down', 'chainfire.service · enabled at boot', 'last good 14:01:50'],
+    shows: ['chainfire on node02 ✖ down', 'chainfire.service · enabled at boot', 'bad magic at offset 4096'],
   },
   {
     name: 'hosts-tree-forty-nodes',
@@ -147,7 +147,7 @@ describe('the home view of a large terminal', () => {
     addHourOfHostReadings(store);
     const screen = await openScreen(store, ...LARGE);
     const titleRows = (): readonly number[] =>
-      ['SERVICE', '─ graphs', 'chainfire: [log]'].map((title) =>
+      ['SERVICE', '─ chainfire: graphs', 'chainfire: [log]'].map((title) =>
         screen.lines().findIndex((line) => line.includes(` ${title} `)),
       );
     const receiveLogLines = async (text: string, length: number): Promise<void> => {

@@ -12,6 +12,7 @@ import { openScene } from './scene.ts';
 
 const FOLDER = 'docs/pictures';
 const TITLES = {
+  story: 'Three nodes boot, a join fails, and one key reruns it',
   'web-site': 'plasmatop names a database lock as the reason why requests fail',
   healthy: 'The console on a healthy cluster',
   confirmation: 'The confirmation before a restart',
@@ -43,7 +44,7 @@ const expectScreenshot = (name: Name, { terminal }: Screen): void =>
 it('the screenshots of a healthy cluster and of a confirmation are up to date', async () => {
   // The curves need minutes, which pass faster with few checks.
   const config = { poll: { interval: '20s' } };
-  const { screen, skip } = await openScene({ columns: 120, rows: 37, config });
+  const { screen, skip } = await openScene({ columns: 132, rows: 42, config });
   await skip(610_000);
   await screen.press(':', 'fiberlb', 'enter', 'tab');
   await screen.until(patternWith('su')`${ARE_HEALTHY}.*PATH`);
@@ -76,6 +77,29 @@ it('the screenshot of an outage and the animation of its fix are up to date', as
   await skip(10_000);
   addFrame(4000);
   expectMatchesFile('fix', animate(stills));
+});
+
+it('the animation of the story with which the demo opens is up to date', async () => {
+  const { screen, skip } = await openScene({ scenario: 'join-failure', columns: 104, rows: 30 });
+  const stills: Still[] = [];
+  const addFrame = (ms: number) => stills.push({ svg: screenToSvg(screen.terminal, TITLES.story), ms });
+  const playUntil = async (end: RegExp): Promise<void> => {
+    while (!end.test(screen.text())) {
+      await skip(4000);
+      expect(addFrame(700), screen.text()).toBeLessThan(40);
+    }
+  };
+  await playUntil(/join refused.*F fix/su);
+  addFrame(4000);
+  await screen.press('F');
+  await screen.until(READY_FOR_YES);
+  addFrame(3500);
+  await screen.press('ctrl-y');
+  await playUntil(HEALTHY);
+  await screen.press('1');
+  await skip(10_000);
+  addFrame(5000);
+  expectMatchesFile('story', animate(stills));
 });
 
 it('the screenshots of a first boot and of a failed join step are up to date', async () => {

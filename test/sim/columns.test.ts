@@ -17,7 +17,7 @@ const TABLES = [
   ['the nodes', ['2'], /^ NODE +STATE/u],
   ['the units', ['3'], /^ +UNIT /u],
   ['the events', ['4'], /^ TIME /u],
-  ['the boot', ['5'], /^[ │]+chainfire[ │]+join/u],
+  ['the boot', ['5'], /^[ │]+chainfire[ │]+(?:flaredb|chainfire-cluster-join)/u],
   ['versions', ['2'], /^ SERVICE +NODES +PACKAGE/u],
   ['requests', [':', 'fiberlb', 'enter'], /^ PATH /u],
   ['checks', [':', 'fiberlb', 'enter'], /^ NODE +CHECK/u],
@@ -32,16 +32,21 @@ const headingsByWidth = async (
   const headings: (readonly string[])[] = [];
   for (const width of WIDTHS) {
     await screen.resize(width, 34);
-    const lines = screen.text().split('\n');
+    const allLines = screen.text().split('\n');
+    // A wide pane has two columns, and the table is in the one that has the bar of tabs.
+    const barIndex = allLines.findIndex((line) => / \[\w+\] /u.test(line));
+    const [, before = '', own = ''] =
+      /^(.*─ )?(─ [^─]*\[\w+\][^─]*─+ tab ─)/u.exec(allLines[barIndex] ?? '') ?? [];
+    const lines = allLines.map((line, index) =>
+      barIndex >= 0 && index > barIndex ? line.slice(before.length, before.length + own.length) : line,
+    );
     const top = lines.findIndex((line) => headingRow.test(line));
     const table = lines.slice(
       top,
       lines.findIndex((line, index) => index > top && line.startsWith('─')),
     );
     expect(top, screen.text()).toBeGreaterThan(0);
-    // From 180 columns on, a second tab stands to the right of the pane.
-    const tableLines = table.map((line) => (top > 12 && width >= 180 ? line.slice(0, width - 71) : line));
-    headings.push(headingsOf(tableLines, width));
+    headings.push(headingsOf(table, width));
   }
   return headings;
 };
@@ -63,6 +68,8 @@ it.each(TABLES)(
     for (const node of ['node02', 'node03']) await onNode(node, 'sudo systemctl stop chainfire');
     await screen.until('lost its quorum');
     await clock.advance(20_000);
+    // The outage has moved the cursor to its cause.
+    if (keys[0] === ':') await screen.press(...keys);
     expect(await headingsByWidth(screen, headingRow)).toEqual(healthyHeadings);
   },
 );

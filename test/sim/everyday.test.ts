@@ -62,7 +62,7 @@ it('reboots all nodes in turn, the leader last, and keeps the quorum', async () 
   };
   const screen = await cluster.open([], TERMINAL_SIZE);
   await screen.until(HEALTHY);
-  await screen.press(...paletteKeys('reboot all'));
+  await screen.press(...paletteKeys('reboot 3 nodes'));
   expect(await screen.until(READY_FOR_YES)).toMatch(/Reboot 3 nodes\?.*3\. node01 \(leader\)/su);
   await screen.press('ctrl-y');
   await screen.until('3 of 3 done');
@@ -88,7 +88,7 @@ it('the first-boot view shows every attempt of a failing join step, and reports 
   await screen.until(READY_FOR_YES);
   await screen.press('ctrl-y');
   const summary = await screen.until(
-    /Delayed by flaredb-cluster-join on node03, which took .* for \d attempts/u,
+    /Delayed by flaredb-cluster-join on node03, which took .* with its failed attempts/u,
   );
   const [, total] = /Ready after (\d:\d\d)/u.exec(summary) ?? [];
   expect(summary).toMatch(new RegExp(`node03 .* ready at ${total}`, 'u'));

@@ -78,7 +78,7 @@ it('finds a service by its port', async () => {
   const { screen } = await openSimulated();
   const text = await screen.press('/', '2479');
   expect(text).toMatch(/❯.*flaredb/u);
-  expect(text).not.toContain('chainfire');
+  expect(text).not.toContain('▸ chainfire');
 });
 
 it('shows the date on a log line from another day', async () => {

@@ -36,7 +36,7 @@ it('shows the texts of systemd, of the journal and of health checks without thei
     return { ...response, body: bodies[service] ?? response.body };
   });
   const screen = await open();
-  await screen.until(/fiberlb +\S degraded.*k8shost +\S degraded/su);
+  await screen.until(/fiberlb [^\n]*\S degraded.*k8shost [^\n]*\S degraded/su);
   await screen.press('/', 'k8shost', 'enter', 'g', 'right', 'down', 'enter');
   await screen.until(/k8shost on node01.*status {2,}·LIVE/su);
   await screen.press('G', ...paletteKeys('copy'), 'L');

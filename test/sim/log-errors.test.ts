@@ -60,7 +60,7 @@ it('marks a service as degraded when it stops logging its routine message and st
   stop();
   logEverySecond(simulation, 'flaredb', TOO_MANY_CLIENTS);
   const text = await screen.until('◐ FlareDB logs new errors on node02, and its usual lines have stopped.');
-  expect(text).toMatch(/❯.* flaredb +◐ .* errors/u);
+  expect(text).toMatch(/❯.* flaredb .*◐ .* errors/u);
   expect(await screen.press('enter')).toMatch(/FlareDB +◐ degraded.*◐ node02/su);
   expect(await screen.press(...paletteKeys('impact'))).toMatch(
     /flaredb on node02: .*errors.* Below, "works" means only/u,

@@ -197,7 +197,7 @@ it('a lost chainfire quorum shows "needs chainfire" on all application services,
   for (const node of ['node02', 'node03']) await onNode(node, 'sudo systemctl stop chainfire');
   const text = await screen.until(LOST_QUORUM);
   const applications = SERVICES.filter(({ level }) => level === 3).map(({ title }) => title.toLowerCase());
-  for (const name of applications) expect(text).toMatch(new RegExp(`${name} +◐ needs chainfire`, 'u'));
+  for (const name of applications) expect(text).toMatch(new RegExp(`${name} .*◐ needs chainfire`, 'u'));
   await screen.until(/100 % of requests fail/u);
 
   // Nothing was observed on these instances, so they have no events, and what they do is not claimed to fail.

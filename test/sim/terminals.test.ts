@@ -29,7 +29,10 @@ it.each<[Record<string, string>, string[], RegExp | undefined]>([
     const isAscii = args.includes('--ascii') || env.TERM === 'linux';
     const [down, blocked] = isAscii ? 'X#' : '✖⊘';
     await screen.until(
-      new RegExp(`chainfire +${down} ${NO_QUORUM}.*flaredb +${blocked} blocked +by chainfire`, 'su'),
+      new RegExp(
+        `chainfire +${down} ${NO_QUORUM}.*flaredb +chainfire +${blocked} blocked +by chainfire`,
+        'su',
+      ),
     );
     await screen.press('right', 'down', 'enter', '2', '4', '?');
     const colours = coloursIn(screen.output());

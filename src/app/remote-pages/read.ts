@@ -15,6 +15,7 @@ import { instancesOf, isSshUp } from '../../model/lookup.ts';
 import type { RemotePageKind, RemotePageLine, RemotePageRequest } from '../../model/remote-page.ts';
 import { allNodesPhrase, listNodes } from '../../model/text/name-lists.ts';
 import { remoteCommand } from '../../model/text/shell-quote.ts';
+import type { Command } from '../../observe/collect/parts.ts';
 import { catCommand, readText, statusCommand } from '../../observe/collect/read-file.ts';
 import { shellOn } from '../../observe/collect/shell.ts';
 import { lowPriority } from '../../observe/ssh/low-priority.ts';
@@ -35,19 +36,23 @@ const LINE_CHARS = 2000;
 /** `systemctl status` exits with this code for a unit that does not run, which is no error here. */
 const INACTIVE_UNIT_EXIT_CODE = 3;
 
-/** Reads the page of a unit that is not watched: the output of `systemctl status`, and its unit file. */
-const readUnit: Reader = async ({ service: unit, node = '' }, _, connectionTo) => {
+/**
+ * Reads the page of a unit that is not watched: the output of `systemctl status`, and its unit file. That of a timer
+ * begins with the status of its job, which says how the last run has ended.
+ */
+const readUnit: Reader = async ({ service: unit, job, node = '' }, _, connectionTo) => {
   const connection = connectionTo(node);
-  const results = connection
-    ? [
-        await readText(shellOn(connection), statusCommand(unit), INACTIVE_UNIT_EXIT_CODE),
-        await readText(shellOn(connection), catCommand({ unit })),
-      ]
-    : [];
-  return results.flatMap((result, index) => [
-    { text: index === 0 ? `Status on ${node}` : 'Unit file', as: 'heading' } as const,
-    ...redactedLines('text' in result ? result.text : result.problem, LINE_CHARS).map((text) => ({ text })),
-  ]);
+  if (connection === undefined) return [];
+  const section = async (heading: string, command: Command, exitCode?: number) => {
+    const result = await readText(shellOn(connection), command, exitCode);
+    const lines = redactedLines('text' in result ? result.text : result.problem, LINE_CHARS);
+    return [{ text: heading, as: 'heading' } as const, ...lines.map((text) => ({ text }))];
+  };
+  return [
+    ...(job ? await section(`Last run on ${node}`, statusCommand(job), INACTIVE_UNIT_EXIT_CODE) : []),
+    ...(await section(`Status on ${node}`, statusCommand(unit), INACTIVE_UNIT_EXIT_CODE)),
+    ...(await section('Unit file', catCommand({ unit }))),
+  ];
 };
 
 const NODES_MAX = 100;

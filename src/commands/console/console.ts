@@ -259,6 +259,10 @@ const runOnTerminal = async (
   const foregroundEffects = foregroundEffectHandlers(app, screenStore, screen, foregroundRunner, context);
   const terminalEffects: EffectHandlers<TerminalEffectKind> = {
     quit: close,
+    'start-scenario': ({ name }) => {
+      context.onScenario?.(name);
+      close();
+    },
     suspend: foregroundEffects.suspend,
     page: foregroundEffects.page,
     copy: ({ text }) => stdout.write(clipboardSequence(text)),

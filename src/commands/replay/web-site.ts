@@ -15,7 +15,11 @@ const HINT = 'A real recording. Try: when it fails, press enter for details, < t
  * Unpacks the bundled recording into a temporary directory, and replays it with a configuration that replaces the
  * operator's. Resolves with the exit code.
  */
-export const replayWebSite = async (context: CommandContext, speed: number): Promise<number> => {
+export const replayWebSite = async (
+  context: CommandContext,
+  speed: number,
+  scenarios: readonly string[],
+): Promise<number> => {
   const path = await mkdtemp(join(tmpdir(), 'plasmatop-demo-'));
   try {
     for (const [name, contents] of Object.entries(webSiteFiles()))
@@ -23,7 +27,7 @@ export const replayWebSite = async (context: CommandContext, speed: number): Pro
     const config = join(path, 'plasmatop.yaml');
     await writeFile(config, 'cluster: demo\nnodes: [localhost]\n', { mode: 0o600 });
     const replayContext = { ...context, flags: { ...context.flags, config } };
-    return await replay({ ...readConfig(replayContext), hint: HINT }, replayContext, {
+    return await replay({ ...readConfig(replayContext), hint: HINT, scenarios }, replayContext, {
       path,
       speed,
       skipMs: SKIP_MS,

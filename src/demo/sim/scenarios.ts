@@ -56,7 +56,7 @@ export type Scenario = {
   readonly certificates: ReadonlyMap<NodeName, CertificateState>;
   /** RestartSec of units, where it differs from the topology. */
   readonly restartSecMs?: ReadonlyMap<UnitName, number>;
-  /** Says what to try, because the console opens on a healthy cluster. It must fit into 76 columns. */
+  /** Says what to try. It must fit into 76 columns. */
   readonly hint?: string;
   /** The service that logs the requests of clients. Without it, the cluster has no traffic. */
   readonly front?: Service | undefined;
@@ -124,7 +124,11 @@ const joinFailure: ScenarioBuilder = ({ topology, lastVoter: node }) => {
   const unit = topology.firstBoot.steps.findLast(joinsQuorumService)?.unit ?? '';
   const line = 'ERROR join refused by leader: 409 member id already in use';
   const refusal = { kind: 'exits', node, unit, code: 1, afterMs: 1200, line, kills: false } as const;
-  return { begins: 'fresh', timeline: [at(0, { ...refusal, heals: { by: 'reset-failed' } })] };
+  return {
+    begins: 'fresh',
+    hint: 'Try: when a join has failed, press F to rerun it, and Ctrl-Y to confirm.',
+    timeline: [at(0, { ...refusal, heals: { by: 'reset-failed' } })],
+  };
 };
 
 /**

@@ -97,6 +97,6 @@ export type BootProgress = {
     readonly node: NodeName;
     readonly tookMs: number;
     readonly expectedMs: number;
-    readonly attempts: number;
+    readonly hasFailedBefore: boolean;
   };
 };

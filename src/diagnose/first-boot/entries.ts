@@ -6,6 +6,7 @@
 
 import { LOG_LINES_KEPT } from '../../facts/pushed-events.ts';
 import { WARNING } from '../../logs/log-types.ts';
+import { unitLabel } from '../../model/actions/action-name.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { type ClusterNode, instanceId } from '../../model/inventory.ts';
 import { loadFault } from '../../model/load-faults.ts';
@@ -129,6 +130,8 @@ type UnitReading = {
   readonly log: readonly LogLine[];
   /** The unit whose running job holds up this one's start, if that is known. */
   readonly awaitedUnit: string | undefined;
+  /** The unit that is down and that this step requires, as the tree reports it. */
+  readonly heldBy: string | undefined;
 };
 
 /** How long a start may take before it counts as late, ms. */
@@ -136,9 +139,10 @@ const lateAfterMs = (definition: Service | Step): number =>
   isStep(definition) ? stepLimitMs(definition) : 2 * definition.startMs;
 
 /** The state of a unit that is inactive or stopping. */
-const stateWhileDown = ({ unit, definition, snapshot }: UnitReading): BootState => {
+const stateWhileDown = ({ unit, definition, snapshot, heldBy }: UnitReading): BootState => {
   if (hasStartJob(unit, snapshot)) return 'waiting';
   if (awaitsActivation(unit) || (isStep(definition) && isStartDone(unit))) return 'done';
+  if (heldBy !== undefined) return 'waiting';
   return isBootOver(snapshot) || skippedBy(unit) !== undefined ? 'not-started' : 'waiting';
 };
 
@@ -187,7 +191,7 @@ type EntryText = Pick<BootEntry, 'message' | 'detail'>;
 const entryText = (text: string, detail = text): EntryText => ({ message: text, detail });
 
 const entryTextOf = (
-  { unit, definition, snapshot, nowMs, awaitedUnit }: UnitReading,
+  { unit, definition, snapshot, nowMs, awaitedUnit, heldBy }: UnitReading,
   state: BootState,
   elapsedMs: number | undefined,
   isBootStart: boolean,
@@ -213,6 +217,8 @@ const entryTextOf = (
       );
     }
     case 'waiting':
+      if (heldBy !== undefined && !hasStartJob(unit, snapshot))
+        return entryText(`waits for ${unitLabel(heldBy)}`);
       return entryText(isStopping(unit) ? 'stopping' : queueText(jobType(unit, snapshot), awaitedUnit));
     case 'done':
       return entryText(doneText(unit, isBootStart, elapsedMs));
@@ -355,6 +361,7 @@ export const readNodeBoot = (cluster: Cluster, node: ClusterNode): RawNodeBoot =
   const begunMs = firstStartMs(bootUnitList.flatMap(({ unit }) => facts.get(unit) ?? []));
   const { ready } = topology.firstBoot;
   const jobs = jobsOn(cluster.facts, node.name);
+  const heldSteps = cluster.nodes.get(node.name)?.steps.filter(({ state }) => state === 'held') ?? [];
   const rawEntries = bootUnitList.flatMap((bootUnit): RawBootEntry[] => {
     if (bootUnit.unit === ready.unit) return [];
     const { definition } = bootUnit;
@@ -376,7 +383,17 @@ export const readNodeBoot = (cluster: Cluster, node: ClusterNode): RawNodeBoot =
     const hasResponded = wasHealthy || instance?.verdict === 'ok' || instance?.verdict === 'degraded';
     const log = logLinesOn(cluster, node.name, unit.unit);
     const awaitedUnit = runningJobBefore(jobs, unit.unit)?.unit;
-    const reading = { unit, definition, hasResponded, snapshot, nowMs: cluster.atMs, log, awaitedUnit };
+    const heldBy = heldSteps.find((step) => step.unit === unit.unit)?.by;
+    const reading = {
+      unit,
+      definition,
+      hasResponded,
+      snapshot,
+      nowMs: cluster.atMs,
+      log,
+      awaitedUnit,
+      heldBy,
+    };
     return [readUnit(bootUnit, reading, begunMs)];
   });
   const readyUnit = bootUnitList.find((bootUnit) => bootUnit.unit === ready.unit);

@@ -171,7 +171,7 @@ const slowestOf = (nodes: readonly NodeBoot[]): BootProgress['slowest'] =>
       entries.flatMap(({ name, state, elapsedMs: tookMs = 0, failedAttempts = [], ...entry }) => {
         const { expectedMs = failedAttempts.length > 0 ? 0 : Infinity } = entry;
         const isLate = state === 'done' && tookMs - expectedMs >= ON_TIME_MS;
-        return isLate ? { name, node, tookMs, expectedMs, attempts: failedAttempts.length + 1 } : [];
+        return isLate ? { name, node, tookMs, expectedMs, hasFailedBefore: failedAttempts.length > 0 } : [];
       }),
     )
     .toSorted((a, b) => b.tookMs - b.expectedMs - (a.tookMs - a.expectedMs))[0];

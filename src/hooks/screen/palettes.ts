@@ -9,7 +9,7 @@ export type Hue = 'ok' | 'degraded' | 'starting' | 'late' | 'down';
 
 export type Palette = {
   readonly hues: Readonly<Record<Hue, Color>>;
-  /** For blocked, unknown and less important text; without it, the terminal's own faint style is used. */
+  /** For unknown and less important text; without it, the terminal's own faint style is used. */
   readonly muted?: Color;
   /** For terminals with 16 colours, which define their exact values themselves. */
   readonly basic: Readonly<Record<Hue, ForegroundColorName>>;

@@ -85,6 +85,9 @@ const UNICODE = {
   cursor: '❯',
   /** Marks the targets of the next action. */
   mark: '◆',
+  /** Mark what the selected service needs, and what needs it. */
+  needed: '▲',
+  dependant: '▼',
   rule: '─',
   dot: '·',
   caret: '▏',
@@ -111,6 +114,8 @@ const ASCII: Symbols = {
   unfolded: 'v',
   cursor: '*',
   mark: '=',
+  needed: '^',
+  dependant: 'v',
   rule: '-',
   dot: '.',
   caret: '_',
@@ -156,7 +161,8 @@ const TONE_SPECS: Readonly<Record<Tone, ToneSpec>> = {
   starting: { hue: 'starting' },
   late: { hue: 'late', bold: true },
   down: { hue: 'down', bold: true },
-  blocked: { muted: true },
+  // A blocked service is out, too. Only the cause is bold.
+  blocked: { hue: 'down' },
   unknown: { muted: true },
   'banner-red': { bannerColors: BANNERS.red },
   'banner-orange': { bannerColors: BANNERS.orange },

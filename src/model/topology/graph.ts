@@ -56,8 +56,6 @@ export type DependencyNode = {
   readonly service: ServiceName;
   /** The kind of dependency on the parent; absent at a root. */
   readonly edge?: Dependency['by'];
-  /** The service's other dependencies, which the tree does not draw. */
-  readonly otherDependencies: readonly Dependency[];
   readonly children: readonly DependencyNode[];
 };
 
@@ -219,10 +217,7 @@ export const startedAfter = (topology: Topology, name: ServiceName): ReadonlySet
  * is one, else under one that it wants; among several, under the deepest. Siblings and roots keep the topology's order.
  */
 export const dependencyForest = (topology: Topology): DependencyNode[] => {
-  const placed = new Map<
-    ServiceName,
-    { depth: number; parent?: Dependency; otherDependencies: readonly Dependency[] }
-  >();
+  const placed = new Map<ServiceName, { depth: number; parent?: Dependency }>();
   const place = (name: ServiceName): void => {
     const dependencies = dependenciesOf(topology, name);
     const depthOf = (dependency: Dependency): number => placed.get(dependency.service)?.depth ?? -1;
@@ -230,11 +225,7 @@ export const dependencyForest = (topology: Topology): DependencyNode[] => {
     const [parent] = dependencies
       .filter((dependency) => depthOf(dependency) >= 0)
       .sort((a, b) => Number(isHardDependency(b)) - Number(isHardDependency(a)) || depthOf(b) - depthOf(a));
-    placed.set(name, {
-      depth: parent === undefined ? 0 : depthOf(parent) + 1,
-      parent,
-      otherDependencies: dependencies.filter((dependency) => dependency !== parent),
-    });
+    placed.set(name, { depth: parent === undefined ? 0 : depthOf(parent) + 1, parent });
   };
 
   const names = topology.services.map((service) => service.name);
@@ -253,12 +244,7 @@ export const dependencyForest = (topology: Topology): DependencyNode[] => {
     names.flatMap((child) => {
       const entry = placed.get(child);
       if (entry === undefined || entry.parent?.service !== name) return [];
-      return {
-        service: child,
-        edge: entry.parent?.by,
-        otherDependencies: entry.otherDependencies,
-        children: childrenOf(child),
-      };
+      return { service: child, edge: entry.parent?.by, children: childrenOf(child) };
     });
   return childrenOf(undefined);
 };

@@ -2,14 +2,23 @@
 
 import { sanitiseLine, sanitiseMessage } from '../../model/text/sanitise.ts';
 import { isUnitName } from '../../model/topology/unit-name.ts';
-import type { ListedUnit, UnitList } from '../../model/unit-list.ts';
-import { hasFailed, isInactive, isMissing, isRunning } from '../../model/unit-state.ts';
+import type { LastRun, ListedUnit, UnitList } from '../../model/unit-list.ts';
+import {
+  CLD_EXITED,
+  hasFailed,
+  hasProcesses,
+  isActivating,
+  isInactive,
+  isMissing,
+  isRunning,
+} from '../../model/unit-state.ts';
 import { type CollectorRun, defineCollector } from '../collect/collector.ts';
 import { type Lines, linesOf } from '../collect/parts.ts';
 import { FROM_DISK } from '../collect/read-file.ts';
 import { type NodeProcess, readProcesses } from '../processes/table.ts';
 import { instancesCommand } from './instances.ts';
 import {
+  count,
   type Fields,
   microsecondsAsMs,
   nanosecondsAsMs,
@@ -39,6 +48,8 @@ const PROPERTIES = {
   nextAtMs: ['NextElapseUSecRealtime', dateMs],
   nextAfterBootMs: ['NextElapseUSecMonotonic', spanMs],
   job: ['Unit', raw],
+  exitCode: ['ExecMainStatus', count],
+  execMainCode: ['ExecMainCode', positive],
   description: ['Description', raw],
 } as const;
 
@@ -69,6 +80,20 @@ const nextElapseMs = (timer: Fields<typeof PROPERTIES>): number | undefined => {
   return times.flatMap((atMs) => atMs || []).toSorted((a, b) => a - b)[0];
 };
 
+/**
+ * How the last run of a timer's job has ended; undefined if it has not run since the boot. `Result=` would not do,
+ * because it is `success` before the first run, and again after `reset-failed`.
+ */
+const lastRunOf = (job?: ListedUnit, fields?: Fields<typeof PROPERTIES>): LastRun | undefined => {
+  if (job === undefined) return undefined;
+  if (hasFailed(job)) return 'failed';
+  if (isActivating(job) || hasProcesses(job)) return 'running';
+  const { execMainCode, exitCode = 0 } = fields ?? {};
+  if (execMainCode === undefined) return undefined;
+  if (execMainCode !== CLD_EXITED) return 'killed';
+  return exitCode === 0 ? 'ok' : `exit ${exitCode}`;
+};
+
 const parseUnits = (list: Lines, details: Lines): readonly ListedUnit[] => {
   const byName = new Map(parseBlocks(PROPERTIES, details).map((fields) => [fields.id, fields]));
   const units = list.flatMap((line): ListedUnit | [] => {
@@ -96,7 +121,10 @@ const parseUnits = (list: Lines, details: Lines): readonly ListedUnit[] => {
       cpuMs: isFailed || isInactive({ active }) ? undefined : fields.cpuMs,
     };
   });
-  return [...new Map(units.map((row) => [row.unit, row])).values()];
+  const rows = new Map(units.map((row) => [row.unit, row]));
+  return [...rows.values()].map((row) =>
+    row.job === undefined ? row : { ...row, lastRun: lastRunOf(rows.get(row.job), byName.get(row.job)) },
+  );
 };
 
 /** Sums the resident memory of each unit's processes in bytes, for nodes on which systemd does not count memory. */

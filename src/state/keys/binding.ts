@@ -29,6 +29,8 @@ export type KeyRow<Name extends string = string> = {
   readonly kind?: 'move' | 'tab';
   /** The short label in the footer. The palette searches this text, too. */
   readonly title: string;
+  /** Other words by which people look for the command in the palette. */
+  readonly synonyms?: readonly string[];
   /** Replaces the title in some states, so that a key that toggles something is named after what it would do. */
   readonly titleNow?: (state: AppState) => string | false | undefined;
   /** Text in the help: one sentence; `{restart}` is replaced by the key of that command. */

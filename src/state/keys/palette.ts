@@ -33,6 +33,8 @@ type PaletteEntry = {
   /** Stays the same as long as the entry's text does. */
   readonly id: string;
   readonly text: string;
+  /** What the history recalls, if that is not `text`. */
+  readonly historyText?: string;
   /** Kind of the entry, such as "view" or "service"; empty for an action. */
   readonly kind: string;
   /** The title of a command that changes the cluster. `text` begins with it. */
@@ -80,8 +82,13 @@ const entryText = (state: AppState, binding: Binding): string => {
   const customCommand = binding.command === 'reboot' ? REBOOT : customCommandByKey(state, binding.command);
   if (customCommand !== undefined)
     return customCommandTitle(customCommand, customCommandTargets(state, customCommand));
-  if (binding.command === 'view-units') return `${binding.title} (top)`;
   return withRow(state, binding.command, titleOf(state, binding), targetLabelOf(state, binding.command));
+};
+
+/** Returns " (deps)" for a command whose synonym begins with the typed text, so that the search finds it. */
+const synonymNote = ({ synonyms = [] }: Binding, typed: string): string => {
+  const synonym = typed.length > 1 && synonyms.find((word) => word.startsWith(typed.toLowerCase()));
+  return synonym ? ` (${synonym})` : '';
 };
 
 const NAVIGATION: readonly Command[] = ['open', 'back', 'close', 'fold', 'unfold', 'next-problem'];
@@ -98,14 +105,14 @@ const asVerbBinding = (state: AppState, actBinding: Binding, verb: Verb): Bindin
 });
 
 /** Returns the entries for the commands of the current view. Those that open another view come last. */
-const keyEntries = (state: AppState, isSearching: boolean): readonly PaletteEntry[] => {
+const keyEntries = (state: AppState, typed: string): readonly PaletteEntry[] => {
   const activeBindings = liveBindings(state);
   // The `act` key runs the verb that suits the row. On a timer it runs the timer's job, and keeps its own entry.
   const verb = timerJobRequest(state) ? 'act' : rowVerb(state);
   const entries = activeBindings
     .filter((binding) => !repeatsNavigationKey(binding))
     // The tabs are on the screen already, but a view can still be found by its name.
-    .filter(({ kind, chords }) => isSearching || kind !== 'tab' || chords.length === 0)
+    .filter(({ kind, chords }) => typed !== '' || kind !== 'tab' || chords.length === 0)
     // The entry of the `act` key replaces that of its verb.
     .filter(({ command }) => command === 'act' || command !== verb)
     .map((binding) =>
@@ -115,7 +122,8 @@ const keyEntries = (state: AppState, isSearching: boolean): readonly PaletteEntr
       const label = entryText(state, binding);
       return {
         id: `${binding.command} ${label}`,
-        text: label,
+        text: `${label}${synonymNote(binding, typed)}`,
+        historyText: label,
         kind: binding.kind === 'tab' || ['next-steps', 'impact'].includes(binding.command) ? 'view' : '',
         verb: binding.risk && titleOf(state, binding),
         chord: binding.chords[0],
@@ -160,6 +168,17 @@ const placeEntries = (state: AppState): readonly PaletteEntry[] => {
       .map(({ number }) => placeEntry(`level:${number}`, `level ${number}`, 'level')),
   ];
 };
+
+/** In the demo, the entries that start another scenario. */
+const scenarioEntries = (state: AppState): readonly PaletteEntry[] =>
+  (state.mode.scenarios ?? []).map((name) => ({
+    id: `scenario ${name}`,
+    text: `scenario ${name}`,
+    kind: 'demo',
+    chord: undefined,
+    choice: { kind: 'scenario', name },
+    available: () => needsNoRunningAction(state),
+  }));
 
 /** Commands offered for targets other than the selected row. */
 const COMMANDS_BY_TARGET_KIND: Readonly<Record<ActionTarget['kind'], readonly Command[]>> = {
@@ -226,6 +245,7 @@ const timeHits = (state: AppState, text: string): readonly PaletteHit[] => {
   const item: PaletteEntry = {
     id: text,
     text: `show ${text.slice(1)}`,
+    historyText: text,
     kind: 'time',
     chord: undefined,
     choice: { kind: 'travel', ofDayMs },
@@ -240,12 +260,13 @@ export const paletteHits = oncePerState((state): readonly PaletteHit[] => {
   if (palette === undefined) return [];
   const isSearching = palette.text.trim() !== '';
   const withoutPalette = withUi(state, { palette: undefined });
-  const { enabled = [], disabled = [] } = Object.groupBy(keyEntries(withoutPalette, isSearching), (entry) =>
-    entry.available() === true ? 'enabled' : 'disabled',
+  const { enabled = [], disabled = [] } = Object.groupBy(
+    keyEntries(withoutPalette, palette.text.trim()),
+    (entry) => (entry.available() === true ? 'enabled' : 'disabled'),
   );
   // A disabled entry still comes first if it matches better: Enter must explain it, not run another entry.
   const places = placeEntries(withoutPalette);
-  const mainEntries = [...enabled, ...places, ...disabled];
+  const mainEntries = [...enabled, ...places, ...scenarioEntries(withoutPalette), ...disabled];
   // Without a search text, the list would contain every command for every target.
   const otherTargets = isSearching ? otherTargetEntries(withoutPalette) : [];
   const mainIds = new Set(mainEntries.map(({ id }) => id));
@@ -293,6 +314,6 @@ export const paletteEvent = (state: AppState, command: Command): AppEvent | unde
     return { kind: 'refused', reason: 'Nothing matches. Type fewer or other letters.' };
   const available = entry.available();
   return available === true
-    ? { kind: 'chosen', choice: entry.choice, text: entry.choice.kind === 'travel' ? entry.id : entry.text }
+    ? { kind: 'chosen', choice: entry.choice, text: entry.historyText ?? entry.text }
     : { kind: 'refused', reason: available };
 };

@@ -52,14 +52,22 @@ const resolveIfIgnored = (state: AppState, chord: Chord): Resolution | undefined
   }
 };
 
-/** A key that starts an action in the tree is refused elsewhere, because silence would leave open whether it ran. */
+/** Answers a character, a function key or the key of an action that does nothing here, because silence would leave open whether it did. */
 const resolveUnbound = (state: AppState, chord: Chord): Resolution => {
-  const action = bindingsOf(state).find(
-    ({ risk, scopes, chords }) => risk && scopes.includes('tree') && chords.includes(chord),
+  const label = chordLabel(chord);
+  const elsewhere = bindingsOf(state).find(
+    ({ scopes, chords }) => chords.includes(chord) && !scopes.some((scope) => INPUTS.includes(scope)),
   );
-  if (action === undefined) return { kind: 'none' };
-  const reason = `The key ${chordLabel(chord)} does not work in this view.`;
-  return { kind: 'refused', command: action.command, reason };
+  const isAction = elsewhere?.risk === true && elsewhere.scopes.includes('tree');
+  if (!isAction && textOf(chord) === undefined && !/^f\d+$/u.test(chord)) return { kind: 'none' };
+  if (elsewhere !== undefined)
+    return {
+      kind: 'refused',
+      command: elsewhere.command,
+      reason: `The key ${label} does not work in this view.`,
+    };
+  const advice = withKeyLabels(state, '{help} lists the keys, and {palette} finds a command.');
+  return { kind: 'refused', command: 'help', reason: `The key ${label} does nothing. ${advice}` };
 };
 
 export const resolve = (state: AppState, chord: Chord): Resolution => {

@@ -17,6 +17,6 @@ export const runCommand = (state: AppState, command: Command): StateChange => {
   if (unwatchedUnit === undefined || command === 'logs') return binding.run(state);
   const { listed, node, nodes } = unwatchedUnit;
   return READING_COMMANDS.includes(command)
-    ? showRemotePage(state, { kind: 'unit', service: listed.unit, node })
+    ? showRemotePage(state, { kind: 'unit', service: listed.unit, job: listed.job, node })
     : withEffect(state, { kind: 'preview-unit', unit: listed.unit, nodes, command });
 };

@@ -54,8 +54,6 @@ export type TreeRow =
       readonly instances: readonly InstanceState[];
       /** Dependency mode: the kind of its dependency on the parent; absent at a root, or if the parent is hidden. */
       readonly edge?: Dependency['by'];
-      /** Dependency mode: its other dependencies, which the tree does not draw. */
-      readonly also: readonly Dependency[];
     })
   | (RowCommon & {
       readonly kind: 'instance';
@@ -133,11 +131,7 @@ const serviceStepRows = ({ name }: Service, cluster: Cluster): readonly StepRow[
     );
 
 /** Returns the branch of a service, with its broken instances and steps and, when it is unfolded, all others. */
-const serviceBranch = (
-  candidate: FilteredService,
-  layout: Layout,
-  dependency: Pick<ServiceRow, 'edge' | 'also'>,
-): Branch => {
+const serviceBranch = (candidate: FilteredService, layout: Layout, edge?: ServiceRow['edge']): Branch => {
   const { unfolded, steps, cluster } = layout;
   const { service, state, instances, visibleInstances, isUnfoldedByFilter } = candidate;
   const id = `service:${service.name}`;
@@ -151,7 +145,7 @@ const serviceBranch = (
     ...otherSteps.filter((row) => !problemSteps.some((problem) => problem.id === row.id)),
   ];
   return {
-    row: { kind: 'service', id, ...PLAIN_ROOT, foldable, folded, service, state, instances, ...dependency },
+    row: { kind: 'service', id, ...PLAIN_ROOT, foldable, folded, service, state, instances, edge },
     children: childRows.map((row) => ({ row, children: [] })),
   };
 };
@@ -160,13 +154,10 @@ const serviceBranch = (
 const dependencyBranches = (layout: Layout, candidates: readonly FilteredService[]): readonly Branch[] => {
   const byName = new Map(candidates.map((candidate) => [candidate.service.name, candidate]));
   const nest = (nodes: readonly DependencyNode[], parent?: FilteredService): readonly Branch[] =>
-    nodes.flatMap(({ service, otherDependencies, edge, children }) => {
+    nodes.flatMap(({ service, edge, children }) => {
       const candidate = byName.get(service);
       if (candidate === undefined) return nest(children);
-      const branch = serviceBranch(candidate, layout, {
-        also: otherDependencies,
-        edge: parent ? edge : undefined,
-      });
+      const branch = serviceBranch(candidate, layout, parent && edge);
       return { ...branch, children: [...branch.children, ...nest(children, candidate)] };
     });
   return nest(dependencyForest(layout.cluster.topology));
@@ -283,7 +274,7 @@ const levelBranches = (layout: Layout, candidates: readonly FilteredService[]): 
     const folded = foldable && layout.foldedLevels?.has(level.number) === true;
     return {
       row: { kind: 'level', id: `level:${level.number}`, ...PLAIN_ROOT, foldable, folded, level },
-      children: folded ? [] : members.map((candidate) => serviceBranch(candidate, layout, { also: [] })),
+      children: folded ? [] : members.map((candidate) => serviceBranch(candidate, layout)),
     };
   });
 

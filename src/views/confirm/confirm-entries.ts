@@ -87,9 +87,13 @@ export const forecastEntry = (
   const { needed, now, during, breaks, uncertainty, away = [] } = forecast;
   const isUnsure = uncertainty !== undefined && !breaks;
   const isUnseen = status === 'unknown' && now < needed;
+  const outlook = outlookOf(forecast, status);
+  // A lost quorum is in the header with its votes, and an action that helps needs no arithmetic to be confirmed.
+  if (outlook === 'would be regained' && away.length === 0)
+    return { text: `Quorum would be regained for ${names}.`, tone: 'plain' };
   const votes = isUnseen ? `${plural(now, 'vote')} seen` : votesText(forecast);
   const parts = [
-    `Quorum ${outlookOf(forecast, status)} for ${names}: ${votes}`,
+    `Quorum ${outlook} for ${names}: ${votes}`,
     `${needed} needed`,
     away.length > 0 && `${sentenceList(away)} ${away.length === 1 ? 'is' : 'are'} down, too`,
     isUnsure && uncertainty,

@@ -72,7 +72,7 @@ const fixEntries = (plan: RolloutPlan, cluster: Cluster, detail: Detail): readon
   const more = otherManualSteps.length === 0 ? '' : `, and ${otherManualSteps.length} more`;
   return [
     ...(plan.steps.length === 0 ? [] : result),
-    ...optionalEntry('for you', manualStep && `${manualStep.message} (${manualStep.why})${more}`, 'degraded'),
+    ...optionalEntry('for you', manualStep && `${manualStep.message} (${manualStep.why})${more}`),
     ...optionalEntry('starts', starts.length === 0 ? undefined : unitsText(starts, cluster.topology, detail)),
   ];
 };

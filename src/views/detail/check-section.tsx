@@ -26,6 +26,7 @@ import { Glyph } from '../parts/status.tsx';
 import { Cell, Label } from '../parts/text.tsx';
 import { sparkline } from '../sparkline.ts';
 import { clip } from '../text.ts';
+import { checkStatus } from '../verdict-labels.ts';
 import { ItemsField, useValueColumns } from './fields.tsx';
 
 const DAY_MS = 86_400_000;
@@ -186,7 +187,7 @@ const Check = ({ check, isOnly }: { readonly check: CheckState; readonly isOnly:
   const facts = displayedData(useAppState()).facts.checks.get(check.id);
   if (facts === undefined) return null;
   const { target, last } = facts;
-  const verdict = check.verdict === 'failing' ? 'down' : check.verdict;
+  const { verdict } = checkStatus(check, facts);
   // The request is shown so that the operator can repeat it by hand, on the host that made it.
   const request = checkKindOf(target.spec).request(target.spec, last?.fromNode ?? target.host, target.port);
   return (

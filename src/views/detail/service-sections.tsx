@@ -20,7 +20,7 @@ import {
 } from '../../model/topology/graph.ts';
 import { hasUnit, unitNames } from '../../model/topology/service-units.ts';
 import type { Service } from '../../model/topology.ts';
-import { markOf, shownHealthOf } from '../../state/shown-health.ts';
+import { markOf, shownHealthOf, wordOf } from '../../state/shown-health.ts';
 import { whatIfOf } from '../../state/what-if.ts';
 import { Field, Section, useIsPreview } from '../parts/page.tsx';
 import { instanceText, stateText } from '../tree/tree-text.ts';
@@ -44,7 +44,7 @@ export const DependsSection = ({ service }: Props) => {
       verdict: markOf({ verdict, mark }),
       name,
       detail: DEPENDENCY_KINDS[by],
-      reason: verdict === 'ok' ? '' : stateText({ verdict, reason }),
+      reason: verdict === 'ok' ? '' : stateText({ verdict, reason, mark }),
     };
   };
   const needs = dependenciesOf(topology, service.name).map(rowOf);
@@ -172,13 +172,13 @@ export const InstanceList = ({ instances, namedBy }: InstanceListProps) => {
   const notableInstances =
     instances.length > LISTED_INSTANCES_MAX ? instances.filter(({ verdict }) => verdict !== 'ok') : instances;
   const rows = notableInstances.slice(0, LISTED_INSTANCES_MAX).map((instance): VerdictRow => {
-    const { verdict, latencyMs } = instance;
+    const { latencyMs } = instance;
     const latency = latencyMs === undefined ? '' : `answers in ${formatLatency(latencyMs)}`;
     const text = instanceText(state, instance, { isBrief: isPreview });
     return {
       verdict: markOf(instance),
       name: instance[namedBy],
-      state: verdict,
+      state: wordOf(instance),
       detail: isPreview ? '' : latency,
       reason: text,
     };

@@ -3,18 +3,20 @@
 import type { PropsWithChildren } from 'react';
 import { reasonText } from '../../diagnose/reasons/text.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
+import { useViewport } from '../../hooks/use-viewport.ts';
 import type { InstanceState, LevelState, NodeState, ServiceState } from '../../model/cluster.ts';
 import { instanceId } from '../../model/inventory.ts';
 import { checkRouteOf, nodeByName } from '../../model/lookup.ts';
 import { parseResourceRef } from '../../model/resource-ref.ts';
 import { formatAge, formatClock } from '../../model/text/durations.ts';
 import { serviceByName, stepByName } from '../../model/topology/graph.ts';
+import { isUp } from '../../model/unit-state.ts';
 import { bootOf } from '../../state/boot.ts';
 import { displayedCluster } from '../../state/derived.ts';
 import { roleText } from '../../state/roles.ts';
 import { fleetRowsOf, instanceOfSubject, selectedSubject } from '../../state/rows.ts';
 import { repeatsHeadline } from '../../state/said-once.ts';
-import { markOf, type Shown, shownHealthOf } from '../../state/shown-health.ts';
+import { markOf, type Shown, shownHealthOf, wordOf } from '../../state/shown-health.ts';
 import { type AppState, displayedData, isOneHost, isThisHost, type ResourceId } from '../../state/state.ts';
 import { isUnnamedLevel } from '../../state/tree/rows.ts';
 import { rebootReasonOf } from '../../state/versions.ts';
@@ -39,7 +41,7 @@ import {
   StopSection,
 } from './service-sections.tsx';
 import { StepPage } from './step-page.tsx';
-import { TableSections } from './table-sections.tsx';
+import { ProcessSection, TrafficSections, VersionSection } from './table-sections.tsx';
 import { SshProblem, UnitSection } from './unit-section.tsx';
 import { DiagnosticsSection, ServiceWhySection, WhySection } from './why-section.tsx';
 
@@ -66,7 +68,7 @@ const VerdictPage = ({
     <Page
       title={
         <Title name={name}>
-          <Status verdict={markOf(subject)}>{subject.verdict}</Status>
+          <Status verdict={markOf(subject)}>{wordOf(subject)}</Status>
         </Title>
       }
     >
@@ -83,16 +85,24 @@ const InstancePage = ({ instance }: { readonly instance: InstanceState }) => {
   const service = useSelector(({ topology }) => serviceByName(topology, instance.service));
   const { node, blockedBy } = instance;
   const shown = useSelector((state) => shownHealthOf(state).instances.get(instance.id));
+  // The section that shows the fault comes first. The checks of a unit that is down only repeat that.
+  const isUnitDown = instance.verdict !== 'ok' && instance.unit !== undefined && !isUp(instance.unit);
+  const isCheckFirst = !isUnitDown && instance.checks.some(({ verdict }) => verdict !== 'ok');
   return (
     <VerdictPage name={`${instance.service} on ${node}`} subject={shown ?? instance}>
       <Field label="blocked by">{[blockedBy?.service, blockedBy?.node].filter(Boolean).join(' on ')}</Field>
       <Field label="role">{useSelector(({ topology }) => roleText(topology, instance))}</Field>
       <WhySection instance={instance} />
-      <CheckSection checks={instance.checks} />
-      <UnitSection instance={instance} />
-      <InstanceLogs instance={instance} />
-      <TableSections />
+      {isCheckFirst && <CheckSection checks={instance.checks} />}
+      {isUnitDown && <UnitSection instance={instance} />}
+      {isUnitDown && <InstanceLogs instance={instance} />}
+      <TrafficSections />
+      {!isCheckFirst && <CheckSection checks={instance.checks} />}
+      {!isUnitDown && <UnitSection instance={instance} />}
+      {!isUnitDown && <InstanceLogs instance={instance} />}
+      <ProcessSection />
       <DiagnosticsSection instance={instance} />
+      <VersionSection />
       {service && (
         <>
           <DependsSection service={service} />
@@ -130,8 +140,10 @@ const ServicePage = ({ service }: { readonly service: ServiceState }) => {
       {onlyJob && <UnitSection instance={onlyJob} />}
       {spec && (
         <>
-          <TableSections />
+          <TrafficSections />
           <DependsSection service={spec} />
+          <ProcessSection />
+          <VersionSection />
           <FullPageOnly>
             <EndpointsSection service={spec} />
             <ImpactSections service={spec} />
@@ -153,7 +165,7 @@ const LevelPage = ({ level }: { readonly level: LevelState }) => {
     .map((one) => ({
       verdict: markOf(one),
       name: one.name,
-      state: one.verdict,
+      state: wordOf(one),
       reason: reasonText(one.reason),
     }));
   return (
@@ -170,55 +182,86 @@ const LevelPage = ({ level }: { readonly level: LevelState }) => {
       <Section title="Services">
         <VerdictTable rows={rows} />
       </Section>
-      <TableSections />
+      <TrafficSections />
+      <ProcessSection />
+      <VersionSection />
     </Page>
   );
 };
 
 const TALL_CURVES_FROM_ROWS = 34;
+const PREVIEW_GRAPHS_FROM_ROWS = 24;
+
+const AccessSection = ({ node }: { readonly node: NodeState }) => {
+  const state = useAppState();
+  const { facts, nowMs } = displayedData(state);
+  const { name, connection } = node;
+  const { address, tags = [] } = nodeByName(state.inventory, name) ?? {};
+  const snapshot = facts.units.get(name);
+  return (
+    <Section title={isThisHost(state) ? 'Access' : 'ssh'}>
+      {connection.state === 'up' && <Note>{`Connected for ${formatAge(nowMs - connection.sinceMs)}.`}</Note>}
+      {(connection.state === 'connecting' || connection.state === 'failed') && (
+        <SshProblem connection={connection} />
+      )}
+      <Field label="address">{address}</Field>
+      <Field label="tags">{tags.join(', ')}</Field>
+      <Field label="checks">{checkRouteOf(name, facts) === 'ssh' && 'made on the node, over ssh'}</Field>
+      <Field label="systemd">
+        {[snapshot?.systemdVersion, connection.state === 'up' && snapshot?.systemState]
+          .filter(Boolean)
+          .join(', ')}
+      </Field>
+    </Section>
+  );
+};
+
+/** A node cannot have been healthy since before its boot, even if the reboot fell between two polls. */
+const sinceBoot = (state: AppState, node: Shown<NodeState>): Shown<NodeState> => {
+  const snapshot = displayedData(state).facts.units.get(node.name);
+  if (node.verdict !== 'ok' || snapshot?.monotonicMs === undefined) return node;
+  return { ...node, sinceMs: Math.max(node.sinceMs, snapshot.atMs - snapshot.monotonicMs) };
+};
 
 const NodePage = ({ node }: { readonly node: NodeState }) => {
   const state = useAppState();
-  const charts = hostCharts(state, node.name);
-  const { facts, nowMs } = displayedData(state);
-  const shown = shownHealthOf(state);
   const { name, connection } = node;
-  const { address, tags = [], services = [] } = nodeByName(state.inventory, name) ?? {};
+  const charts = hostCharts(state, name);
+  const shown = shownHealthOf(state);
+  const { services = [] } = nodeByName(state.inventory, name) ?? {};
   const instances = services.flatMap((service) => shown.instances.get(instanceId(service, name)) ?? []);
-  const snapshot = facts.units.get(name);
   const rebootReason = rebootReasonOf(state, name);
+  // What is wrong comes first: the access, the host or a service. Otherwise the busiest processes follow the host.
+  const hasAccessProblem = connection.state !== 'up';
+  const hasServiceProblem = instances.some(({ verdict }) => verdict !== 'ok');
+  // The pane has the graphs as a tab, too.
+  const { rows } = useViewport();
+  const rowsForGraphs = PREVIEW_GRAPHS_FROM_ROWS + (hasServiceProblem ? instances.length : 0);
+  const wouldCutGraphs = useIsPreview() && (hasAccessProblem || rows < rowsForGraphs);
+  const serviceSection = (
+    <Section title="Services">
+      <InstanceList instances={instances} namedBy="service" />
+    </Section>
+  );
   return (
-    <VerdictPage name={`Node ${name}`} subject={shown.nodes.get(name) ?? node}>
+    <VerdictPage name={`Node ${name}`} subject={sinceBoot(state, shown.nodes.get(name) ?? node)}>
       <Field label="reboot" tone="degraded">
         {rebootReason && `needed, because ${rebootReason}`}
       </Field>
-      <Field label="address">{address}</Field>
-      <Field label="tags">{tags.join(', ')}</Field>
-      <Section title={isThisHost(state) ? 'Access' : 'ssh'}>
-        {connection.state === 'up' && (
-          <Note>{`Connected for ${formatAge(nowMs - connection.sinceMs)}.`}</Note>
-        )}
-        {(connection.state === 'connecting' || connection.state === 'failed') && (
-          <SshProblem connection={connection} />
-        )}
-        <Field label="checks">{checkRouteOf(name, facts) === 'ssh' && 'made on the node, over ssh'}</Field>
-        <Field label="systemd">
-          {[snapshot?.systemdVersion, connection.state === 'up' && snapshot?.systemState]
-            .filter(Boolean)
-            .join(', ')}
-        </Field>
-        <FeedFields node={node} />
-      </Section>
+      {hasAccessProblem && <AccessSection node={node} />}
+      <FeedFields node={node} />
       <HostSection node={name} />
-      <Section title="Services">
-        <InstanceList instances={instances} namedBy="service" />
-      </Section>
-      <TableSections />
-      {charts.length > 0 && (
+      {hasServiceProblem && serviceSection}
+      <ProcessSection />
+      {charts.length > 0 && !wouldCutGraphs && (
         <Section title={`Usage, ${timeAxisText(charts[0]?.values.length ?? 0)}`}>
           <Curves charts={charts} rows={state.ui.bodyRows >= TALL_CURVES_FROM_ROWS ? 6 : 2} />
         </Section>
       )}
+      {!hasServiceProblem && serviceSection}
+      <TrafficSections />
+      {!hasAccessProblem && <AccessSection node={node} />}
+      <VersionSection />
       <FullPageOnly>
         <BootOrderSection node={name} />
       </FullPageOnly>

@@ -14,23 +14,22 @@ import { useIsPreview } from '../parts/page.tsx';
 
 const PROCESS_ROWS = 24;
 
-/** Shows each table that has content. Renders nothing in a preview, because the pane has these tables as tabs. */
-export const TableSections = () => {
+/** The tables of what may be going wrong. A preview has none, because the pane has these tables as tabs. */
+export const TrafficSections = () => {
   const state = useAppState();
   if (useIsPreview()) return null;
   const scope = paneScopeOf(state);
   const tabs = paneTabsOf(state);
-  const hasBackends = scope.instances.some((instance) => backendRows(state, instance).length > 0);
   return (
     <>
-      {hasBackends && (
-        <TableSection title="Backends">
-          <BackendsTable scope={scope} />
+      {tabs.includes('errors') && (
+        <TableSection title="Errors">
+          <ErrorsTable scope={scope} />
         </TableSection>
       )}
-      {nodesWithVisibleProcesses(state).length > 0 && (
-        <TableSection title="Processes" rows={PROCESS_ROWS}>
-          <ProcessTables scope={scope} />
+      {scope.instances.some((instance) => backendRows(state, instance).length > 0) && (
+        <TableSection title="Backends">
+          <BackendsTable scope={scope} />
         </TableSection>
       )}
       {tabs.includes('requests') && (
@@ -38,16 +37,26 @@ export const TableSections = () => {
           <RequestsTable scope={scope} />
         </TableSection>
       )}
-      {tabs.includes('errors') && (
-        <TableSection title="Errors">
-          <ErrorsTable scope={scope} />
-        </TableSection>
-      )}
-      {tabs.includes('versions') && (
-        <TableSection title="Versions">
-          <VersionsTable scope={scope} />
-        </TableSection>
-      )}
     </>
+  );
+};
+
+export const ProcessSection = () => {
+  const state = useAppState();
+  if (useIsPreview() || nodesWithVisibleProcesses(state).length === 0) return null;
+  return (
+    <TableSection title="Processes" rows={PROCESS_ROWS}>
+      <ProcessTables scope={paneScopeOf(state)} />
+    </TableSection>
+  );
+};
+
+export const VersionSection = () => {
+  const state = useAppState();
+  if (useIsPreview() || !paneTabsOf(state).includes('versions')) return null;
+  return (
+    <TableSection title="Versions">
+      <VersionsTable scope={paneScopeOf(state)} />
+    </TableSection>
   );
 };

@@ -21,6 +21,7 @@ import { formatCpu, formatSize } from '../../model/text/quantities.ts';
 import { serviceByName } from '../../model/topology/graph.ts';
 import { isUserUnit, systemctlText, unitsOf, userUnit } from '../../model/topology/service-units.ts';
 import {
+  CLD_EXITED,
   elapsedOnNode,
   hasFailed,
   isActivating,
@@ -29,6 +30,7 @@ import {
   isMissing,
   isRunning,
   isTriggerActive,
+  isTriggeredOneshot,
   isUp,
   skippedBy,
   staysDown,
@@ -118,6 +120,13 @@ const triggerItems = (trigger: TriggerUnit, snapshot: NodeUnits, nowMs: number):
     ...(nextDate === undefined ? [] : [`next ${nextDate}`]),
     ...(next === '' || nextDate !== undefined ? [] : [`next in ${next}`]),
   ];
+};
+
+/** "ended 3 h ago with exit 0"; empty if the job runs, has failed, or has not run since the boot. */
+const lastRunText = (unit: UnitFacts, snapshot: NodeUnits, nowMs: number): string => {
+  const age = distanceFromNow(unit.inactiveEnterMs || undefined, snapshot, nowMs);
+  const hasEnded = isIdle(unit) && unit.execMainCode === CLD_EXITED && age !== '';
+  return hasEnded ? `ended ${age} ago with exit ${unit.exitCode ?? 0}` : '';
 };
 
 /** Running units beyond this number are only counted. */
@@ -249,6 +258,7 @@ const UnitFields = ({ instance, unit, snapshot }: Props) => {
           tone={isTriggerActive(trigger) ? 'plain' : 'down'}
         />
       ))}
+      <Field label="last run">{isTriggeredOneshot(unit) && lastRunText(unit, snapshot, nowMs)}</Field>
       <Faults instance={instance} unit={unit} />
       <Field label="result" tone="down">
         {exitText(unit)}

@@ -29,7 +29,7 @@ import { BOOT_VERDICTS, bootTone } from './boot-labels.ts';
 /** `names`: the services or steps of the column. Each has a mark, unless the column only counts them. */
 type MatrixColumn = { readonly heading: string; readonly names: readonly string[]; readonly isCount?: true };
 
-/** A step with a longer name is headed by its last word, so that each step has a column at 80 columns. */
+/** A step with a longer name is headed by its last word if that is unique, so that each step has a column at 80 columns. */
 const WHOLE_HEADING_MAX = 12;
 
 const namesOf = (entries: readonly BootEntry[]): readonly string[] => [
@@ -58,8 +58,15 @@ const columnChoices = (state: AppState): readonly (readonly MatrixColumn[])[] =>
       ? []
       : [{ heading: chainNames.length === 0 ? 'services' : 'others', names: otherNames, isCount: true }];
   const stepOf = (name: string) => steps.find((step) => step.name === name);
+  const lastWordOf = (name: string): string => name.slice(name.lastIndexOf('-') + 1);
+  const isShortened = (name: string): boolean =>
+    stepOf(name) !== undefined && name.length > WHOLE_HEADING_MAX;
+  const isAmbiguous = (name: string): boolean =>
+    chainNames.some(
+      (other) => other !== name && isShortened(other) && lastWordOf(other) === lastWordOf(name),
+    );
   const headingOf = (name: string): string =>
-    stepOf(name) && name.length > WHOLE_HEADING_MAX ? name.slice(name.lastIndexOf('-') + 1) : name;
+    isShortened(name) && !isAmbiguous(name) ? lastWordOf(name) : name;
   const byService = Map.groupBy(chainNames, (name) => stepOf(name)?.service ?? name);
   const unitColumns = chainNames.map((name) => ({ heading: headingOf(name), names: [name] }));
   const serviceColumns = [...byService].map(([service, names]) => ({ heading: headingOf(service), names }));

@@ -4,7 +4,7 @@
  * waits for.
  */
 
-import type { BootEntry, BootProgress, NodeBoot } from '../../diagnose/first-boot/boot-types.ts';
+import type { BootEntry, BootProgress, BootState, NodeBoot } from '../../diagnose/first-boot/boot-types.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import { recordToShow } from '../../logs/deciding-line.ts';
@@ -37,9 +37,13 @@ import { BootMatrix } from './boot-matrix.tsx';
 /** The two lines at the top of the view. `detail` is empty if there is nothing to add. */
 type BootSummary = { readonly verdict: Verdict; readonly sentence: string; readonly detail: string };
 
-/** True if the entry that delays the boot has failed or was left behind, so that waiting will not help. */
-const isStuck = ({ nodes, heldBy }: BootProgress): boolean => {
-  const state = nodes.find((node) => node.node === heldBy?.node)?.blockingEntry?.state;
+/** The state of the entry that delays the boot. */
+const blockingStateOf = ({ nodes, heldBy }: BootProgress): BootState | undefined =>
+  nodes.find((node) => node.node === heldBy?.node)?.blockingEntry?.state;
+
+/** True if that entry has failed or was left behind, so that waiting will not help. */
+const isStuck = (progress: BootProgress): boolean => {
+  const state = blockingStateOf(progress);
   return state === 'failed' || state === 'not-started';
 };
 
@@ -98,8 +102,9 @@ const bootAgeText = ({ isLongPast, nodes }: BootProgress, nowMs: number): string
 
 const delayText = ({ slowest }: BootProgress): string => {
   if (slowest === undefined) return '';
-  const { name, node, tookMs, expectedMs, attempts } = slowest;
-  const comparison = attempts > 1 ? `for ${attempts} attempts` : `instead of ${formatTook(expectedMs)}`;
+  const { name, node, tookMs, expectedMs, hasFailedBefore } = slowest;
+  // The kept log may lack the first attempts, so their number would contradict that of systemd.
+  const comparison = hasFailedBefore ? 'with its failed attempts' : `instead of ${formatTook(expectedMs)}`;
   return `Delayed by ${name} on ${node}, which took ${formatTook(tookMs)} ${comparison}.`;
 };
 
@@ -123,7 +128,10 @@ const bootSummary = (state: AppState): BootSummary => {
     case 'booting':
       return bootingSummary(progress, state.topology);
     case 'unfinished':
-      return unfinishedSummary(progress);
+      // systemd may try a failed step again, so such a boot has not ended for the operator.
+      return blockingStateOf(progress) === 'failed'
+        ? bootingSummary(progress, state.topology)
+        : unfinishedSummary(progress);
     case 'ready':
       return readySummary(progress, displayedData(state).nowMs);
   }

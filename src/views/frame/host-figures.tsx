@@ -3,9 +3,8 @@
 import { useAppState } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import { formatAge } from '../../model/text/durations.ts';
-import { snapshotIfFresh } from '../../model/unit-state.ts';
 import { hostFigures } from '../../state/figures.ts';
-import { displayedData } from '../../state/state.ts';
+import { nodeUptimeMs } from '../../state/node-meters.ts';
 import { UsageBar } from '../nodes/node-cells.tsx';
 import { Row } from '../parts/boxes.tsx';
 import { Cell } from '../parts/text.tsx';
@@ -18,10 +17,7 @@ const PERCENT_COLUMNS = 5;
 export const HostFigures = () => {
   const state = useAppState();
   const node = state.inventory.nodes[0]?.name ?? '';
-  const upMs = snapshotIfFresh(
-    displayedData(state).facts.units.get(node),
-    displayedData(state).nowMs,
-  )?.monotonicMs;
+  const upMs = nodeUptimeMs(state, node);
   const { cpu, memory: mem, disk } = hostFigures(state, node);
   // Each of the three bars gets a fifth of the columns that a wide terminal adds.
   const extraColumns = Math.max(0, useViewport().columns - NARROW_TERMINAL_COLUMNS);

@@ -9,9 +9,10 @@ import { useKeyLabel } from '../../hooks/use-key-label.ts';
 import { useAppState, useDerived, useSelector } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import { singleActionOf } from '../../model/actions/rollouts.ts';
-import { openRollouts } from '../../state/actions.ts';
+import { localRunningRollouts, openRollouts } from '../../state/actions.ts';
+import { withKeyLabels } from '../../state/keys/bindings.ts';
 import { hasQuietHeader } from '../../state/progress-banner.ts';
-import type { ConfigStatus, LiveStatus } from '../../state/state.ts';
+import { type AppState, type ConfigStatus, type LiveStatus, topFrame } from '../../state/state.ts';
 import { hasActionStatus, isFailedTargetSelected, summarizeRollout } from '../actions/rollout-summary.ts';
 import { configStatusText } from '../config-status.ts';
 import { Row, Rule, Stack } from '../parts/boxes.tsx';
@@ -119,12 +120,19 @@ const LiveStatusLine = ({ verdict, sentence }: LiveStatus) => (
   </Rule>
 );
 
-/** Draws the rule above the footer, with the hint of a demo in it until the first action. */
-const HintRule = () => {
-  const hint = useSelector(({ mode, rollouts, ui }) =>
-    rollouts.length === 0 && ui.dialog === undefined ? mode.hint : undefined,
-  );
-  return <Rule>{hint && <Label tone="key">{hint}</Label>}</Rule>;
+const LAST_HINTS = {
+  inTree: 'Try: type {palette}scenario to start another story.',
+  elsewhere: 'Try: press {view-tree} to see the services.',
+};
+
+/** What to try in a demo: the hint of its scenario until the first action, and how to go on once the cluster is healthy. */
+const hintOf = (state: AppState): string | undefined => {
+  const { mode, rollouts, ui } = state;
+  if (ui.dialog !== undefined) return undefined;
+  if (rollouts.length === 0) return mode.hint;
+  return mode.scenarios && hasQuietHeader(state) && localRunningRollouts(state).length === 0
+    ? withKeyLabels(state, LAST_HINTS[topFrame(ui).view === 'tree' ? 'inTree' : 'elsewhere'])
+    : undefined;
 };
 
 /** Shows the first note of a healthy cluster in a rule, because its short header has no room for notes. */
@@ -152,13 +160,15 @@ export const StatusLines = () => {
   const liveStatus = useSelector((state) => state.liveStatus);
   const hasAction = useSelector(hasActionStatus);
   const hasNote = useSelector((state) => hasQuietHeader(state) && quietNotesOf(state).length > 0);
-  if (config === undefined && liveStatus === undefined && !hasAction && !hasNote) return <HintRule />;
+  const hint = useSelector(hintOf);
+  const hasStatus = config !== undefined || liveStatus !== undefined || hasAction || hasNote;
   return (
     <>
       <NoteLine />
       {config !== undefined && <ConfigLine status={config} />}
       <ActionStatus />
       {liveStatus !== undefined && <LiveStatusLine {...liveStatus} />}
+      {(hint !== undefined || !hasStatus) && <Rule>{hint && <Label tone="key">{hint}</Label>}</Rule>}
     </>
   );
 };

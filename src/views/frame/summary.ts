@@ -18,6 +18,7 @@ import { hasQuietHeader, headerState, progressBannerOf } from '../../state/progr
 import { headlineSays, isLabel } from '../../state/said-once.ts';
 import { type AppState, displayedData } from '../../state/state.ts';
 import { rebootReasonOf } from '../../state/versions.ts';
+import { keysOfStep, stepKeysText } from '../steps/step-line.ts';
 import { clip, width, wrap, wrapTo } from '../text.ts';
 
 /** The columns for the glyph before the verdict, and for the blanks around both. */
@@ -154,7 +155,7 @@ const headlineNotesOf = (state: AppState): readonly Item[] => {
   if (causes !== undefined) return [];
   // Without services, the tree has space for the whole remedy, and shows it.
   const remedyNotes =
-    remedy !== undefined && state.topology.services.length > 0 ? [{ label: 'next', text: remedy }] : [];
+    remedy !== undefined && state.topology.services.length > 0 ? [{ label: 'advice', text: remedy }] : [];
   if (cause === undefined)
     return verdict === 'ok' ? [...earlierIncidentNotes(state), ...remedyNotes] : remedyNotes;
   return [{ label: causeLabel, text: cause }, ...remedyNotes];
@@ -209,7 +210,8 @@ const placeCausesAndStep = (state: AppState, budget: RowBudget) => {
     max: CAUSES_MAX,
     reservedRows: Number(hasStep),
   });
-  const stepPlaceholder: Item = { label: 'next', text: step?.message ?? '' };
+  const keys = step && stepKeysText(state, keysOfStep(state, step));
+  const stepPlaceholder: Item = { label: 'next', text: step?.message ?? '', end: keys };
   budget.place(...causes);
   if (hasStep) budget.place(stepPlaceholder);
   for (const cause of causes) budget.extend(cause);

@@ -10,11 +10,13 @@ import { plural } from '../../model/text/phrases.ts';
 import { bindingLabel, bindingsOf } from '../../state/keys/bindings.ts';
 import { MAIN_VIEW_SPECS, MAIN_VIEWS, type MainView } from '../../state/main-views.ts';
 import { type AppState, topFrame } from '../../state/state.ts';
+import { relativesOf } from '../../state/tree/needs.ts';
 import { unreadVersionsText } from '../../state/versions.ts';
 import { Rule } from '../parts/boxes.tsx';
 import { Clickable, indexAtColumn } from '../parts/clickable.tsx';
 import { Label, Span } from '../parts/text.tsx';
 import { clip, width } from '../text.ts';
+import { relativesLegend } from '../tree/needs-text.ts';
 
 const TAB_GAP = 2;
 const RULE_ENDS = 5;
@@ -48,6 +50,10 @@ const listNote = (state: AppState, { symbols: { branch } }: Theme): string => {
     .join(' · ');
 };
 
+/** A sorted tree has rows for instances only, which get no marks. */
+const hasRelationMarks = ({ ui }: AppState): boolean =>
+  topFrame(ui).view === 'tree' && topFrame(ui).sort === undefined;
+
 const tabsOf = (state: AppState, { ascii }: Theme): readonly Tab[] => {
   const openView = state.ui.stack.findLast(({ view }) => view in MAIN_VIEW_SPECS)?.view;
   return bindingsOf(state)
@@ -64,19 +70,33 @@ export const Tabs = () => {
   const { columns } = useViewport();
   const tabs = useDerived((state) => tabsOf(state, theme));
   const note = useSelector((state) => listNote(state, theme));
+  const legend = useSelector(
+    (state) => (hasRelationMarks(state) ? relativesLegend(relativesOf(state), theme) : ''),
+    'cursor',
+  );
   const freeColumns = tabs.reduce(
     (remaining, { label }) => remaining - width(label) - TAB_GAP,
     columns - RULE_ENDS,
   );
   // An active filter must not go unnoticed, so in a narrow terminal the note clips the tabs.
   const clippedNote = clip(note, Math.max(NOTE_MIN_COLUMNS, freeColumns));
+  const fittingLegend = width(legend) + (note === '' ? 0 : width(note) + TAB_GAP) < freeColumns ? legend : '';
   const targetAt: TargetAt = (column) => {
     const labels = tabs.map(({ label }) => `${label}${' '.repeat(TAB_GAP)}`);
     const view = tabs[indexAtColumn(labels, column)]?.view;
     return view && { kind: 'view', view };
   };
   return (
-    <Rule right={note !== '' && <Label tone="flag">{clippedNote}</Label>}>
+    <Rule
+      right={
+        `${fittingLegend}${note}` !== '' && (
+          <Label>
+            <Span tone="faint" gap={fittingLegend && note ? TAB_GAP : 0} text={fittingLegend} />
+            <Span tone="flag" text={clippedNote} />
+          </Label>
+        )
+      }
+    >
       <Clickable targetAt={targetAt}>
         <Label>
           {tabs.map(({ label, isOpen }, index) => (

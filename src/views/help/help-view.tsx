@@ -1,6 +1,7 @@
 /** The help: what each key does, why some are off now, and what the marks mean. */
 
 import { Box } from 'ink';
+import type { Theme } from '../../hooks/screen/theme.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
@@ -35,6 +36,14 @@ const VERDICT_MEANINGS: readonly (readonly [Verdict, string])[] = [
   ['down', 'it fails, and no dependency explains why'],
   ['blocked', 'it fails because a dependency fails; that dependency is named'],
   ['unknown', 'no data, old data, or its node does not answer'],
+];
+
+const otherMarks = ({ glyph, symbols }: Theme): readonly (readonly [label: string, meaning: string])[] => [
+  [`${glyph('down')} faulty`, 'it still runs, but others fail because of it'],
+  [symbols.needed, 'the selected service needs it, directly or through others'],
+  [symbols.dependant, 'it needs the selected service, directly or through others'],
+  ['wants', 'in the column NEEDS: the service also runs without that one'],
+  ['maybe', 'in the column NEEDS: a guess'],
 ];
 
 /** The state as the view beneath the help sees it. */
@@ -160,7 +169,8 @@ const KeyCard = () => {
 const FULL_HELP_LABEL_COLUMNS = 17;
 
 const FullHelp = () => {
-  const { ascii, glyph } = useTheme();
+  const theme = useTheme();
+  const { ascii, glyph } = theme;
   return (
     <Stack gap={1}>
       {sectionsOf(useAppState(), ascii).map(({ title, keys }) => (
@@ -188,6 +198,11 @@ const FullHelp = () => {
             labelWidth={FULL_HELP_LABEL_COLUMNS}
             labelTone={verdict}
           >
+            {meaning}
+          </Field>
+        ))}
+        {otherMarks(theme).map(([label, meaning]) => (
+          <Field key={meaning} label={label} labelWidth={FULL_HELP_LABEL_COLUMNS}>
             {meaning}
           </Field>
         ))}

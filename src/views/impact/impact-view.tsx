@@ -9,7 +9,7 @@ import { useSelector } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import { plural, sentenceList } from '../../model/text/phrases.ts';
 import { requestPathOf } from '../../state/derived.ts';
-import { markOf, shownHealthOf } from '../../state/shown-health.ts';
+import { markOf, shownHealthOf, wordOf } from '../../state/shown-health.ts';
 import { VerdictTable } from '../detail/fields.tsx';
 import { Region, Stack } from '../parts/boxes.tsx';
 import { Field, Page } from '../parts/page.tsx';
@@ -64,7 +64,7 @@ const AffectedServices = () => {
     .map((one) => ({
       verdict: markOf(one),
       name: one.name,
-      state: one.verdict,
+      state: wordOf(one),
       reason: reasonText(one.reason),
     }));
   const title = rows.length === 0 ? 'No service is affected.' : `Affected: ${plural(rows.length, 'service')}`;

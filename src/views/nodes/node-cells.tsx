@@ -7,10 +7,10 @@ import type { InstanceState, NodeState } from '../../model/cluster.ts';
 import { instanceId } from '../../model/inventory.ts';
 import { causeOf, instanceAt } from '../../model/lookup.ts';
 import { mainServices } from '../../model/topology/graph.ts';
-import { snapshotIfFresh } from '../../model/unit-state.ts';
 import { FULL_PERCENT, HOST_FIGURES, hostFigures } from '../../state/figures.ts';
+import { nodeUptimeMs } from '../../state/node-meters.ts';
 import { roleText } from '../../state/roles.ts';
-import { markOf, shownHealthOf } from '../../state/shown-health.ts';
+import { markOf, type Shown, shownHealthOf, wordOf } from '../../state/shown-health.ts';
 import { type AppState, displayedData, isThisHost, topFrame } from '../../state/state.ts';
 import { NEEDS_REBOOT, rebootReasonOf } from '../../state/versions.ts';
 import { FigureTitle } from '../figures.tsx';
@@ -20,42 +20,25 @@ import { clip, width } from '../text.ts';
 import { UNIT_COLUMNS } from '../tree/columns.ts';
 import { displayedVerdict, instanceCell, isNodeDead, sshStatusLabel } from '../verdict-labels.ts';
 import { createWidthBudget } from '../width-budget.ts';
+import { abbreviate } from './abbreviate.ts';
 
 const NAME_MAX = 18;
 const STATE_COLUMNS = 11;
 const SSH_COLUMNS = 10;
-/** The width of a service with the gap after it: with only its mark, below a staggered heading, and with a word. */
-const CELL_WIDTH = { mark: 2, staggered: 3, titled: 9, max: 14 };
+/** The width of a service with the gap after it: with only its mark, below a short heading, and with a word. */
+const CELL_WIDTH = { mark: 2, abbreviated: 4, titled: 9, max: 14 };
 /** Fits "100 %", and with a gap also "▾MEMORY". */
 const PERCENT_COLUMNS = 5;
 const FIGURE_COLUMNS = 8;
 const BAR_COLUMNS = 8;
 /** Fits "needs a reboot". */
 const NOTE_COLUMNS = 15;
-
-const sumOf = (widths: readonly number[]): number => widths.reduce((sum, one) => sum + one, 0);
-
-/**
- * The widths of the services' columns for each kind of heading. Staggered headings stand in two rows, so that each name
- * has the width of two columns, and need not be cut.
- */
-const serviceWidths = (state: AppState) => {
-  const names = mainServices(state.topology).map(({ name }) => Math.min(CELL_WIDTH.max, width(name) + 1));
-  return {
-    shared: names.map(() => CELL_WIDTH.mark),
-    staggered: names.map((name, index) =>
-      Math.max(CELL_WIDTH.staggered, Math.ceil(Math.max(name, names[index - 1] ?? 0) / 2)),
-    ),
-    titled: names.map((name) => Math.max(CELL_WIDTH.titled, name)),
-  };
-};
-
-type Headings = keyof ReturnType<typeof serviceWidths>;
+const ABBREVIATED_SERVICES_MAX = 12;
 
 /**
  * Divides the terminal's width among the columns, the most important first. `take` reserves a width if all of it fits,
- * and `grow` widens columns as far as the rest allows. `cells` are the widths of the services, and `bar` is that of a
- * usage bar, or 0.
+ * and `grow` widens columns as far as the rest allows. `cell` is the width of a service, and `bar` is that of a
+ * usage bar; either may be 0.
  */
 const nodeWidths = (state: AppState, columns: number) => {
   const { take, grow } = createWidthBudget(columns - 2 - STATE_COLUMNS);
@@ -66,42 +49,54 @@ const nodeWidths = (state: AppState, columns: number) => {
   );
   const hasFigures =
     displayedData(state).facts.hosts.size > 0 && take(HOST_FIGURES.length * FIGURE_COLUMNS + 1);
+  const hasCells = take(Math.max(CELL_WIDTH.titled, serviceCount * CELL_WIDTH.mark));
+  const abbreviatedColumns = serviceCount * (CELL_WIDTH.abbreviated - CELL_WIDTH.mark);
+  // If no heading has room, its space is left to the following columns.
+  const canAbbreviate = serviceCount <= ABBREVIATED_SERVICES_MAX;
+  let cell = canAbbreviate && take(abbreviatedColumns) ? CELL_WIDTH.abbreviated : CELL_WIDTH.mark;
   const hasSsh = !isThisHost(state) && take(SSH_COLUMNS);
-  const widths = serviceWidths(state);
-  const hasCells = take(Math.max(CELL_WIDTH.titled, sumOf(widths.shared)));
   take(NOTE_COLUMNS);
-  let headings: Headings = take(sumOf(widths.staggered) - sumOf(widths.shared)) ? 'staggered' : 'shared';
   const hasUptime = hasFigures && take(FIGURE_COLUMNS);
-  if (take(sumOf(widths.titled) - sumOf(widths.staggered))) headings = 'titled';
+  cell = grow(cell, CELL_WIDTH.titled, serviceCount);
   const bar = hasFigures && take(HOST_FIGURES.length * BAR_COLUMNS) ? BAR_COLUMNS : 0;
-  const extra = grow(0, CELL_WIDTH.max - CELL_WIDTH.titled, serviceCount);
-  const cells = hasCells ? widths[headings].map((cell) => Math.min(CELL_WIDTH.max, cell + extra)) : [];
-  return { name, hasFigures, hasSsh, hasUptime, bar, cells, headings };
+  cell = grow(cell, CELL_WIDTH.max, serviceCount);
+  return { name, hasFigures, hasSsh, hasUptime, bar, cell: hasCells ? cell : 0 };
 };
 
-/** Whether the headings take two rows. */
-export const hasStaggeredHeadings = (state: AppState, columns: number): boolean =>
-  mainServices(state.topology).length > 1 && nodeWidths(state, columns).headings === 'staggered';
+type UsageProps = { readonly percent?: number | undefined };
 
-/** A bar of `bar` columns and a percentage, at the right of `width` columns. Blank until the figure is measured. */
-export const UsageBar = ({ percent, bar, width }: { percent?: number; bar: number; width: number }) => {
+const isFull = (percent: number): boolean => percent >= FULL_PERCENT;
+
+/** A bar of `columns` columns, which is blank until the figure is measured. */
+export const MeterBar = ({ percent, columns }: UsageProps & { readonly columns: number }) => {
   const [used = '', free = ''] = useTheme().symbols.meter;
-  if (percent === undefined) return <Cell width={width} />;
-  const filled = Math.round((Math.min(100, percent) / 100) * bar);
-  const isFull = percent >= FULL_PERCENT;
+  if (percent === undefined) return <Span width={columns} />;
+  const filled = Math.round((Math.min(100, percent) / 100) * columns);
   return (
-    <Cell width={width} align="right">
-      <Span tone={isFull ? 'degraded' : 'ok'} text={used.repeat(filled)} />
-      <Span tone="faint" gap={Math.min(1, bar)} text={free.repeat(bar - filled)} />
-      <Span
-        tone={isFull ? 'degraded' : 'plain'}
-        width={PERCENT_COLUMNS}
-        align="right"
-        text={`${percent} %`}
-      />
-    </Cell>
+    <>
+      <Span tone={isFull(percent) ? 'degraded' : 'ok'} text={used.repeat(filled)} />
+      <Span tone="faint" text={free.repeat(columns - filled)} />
+    </>
   );
 };
+
+export const Percentage = ({ percent }: UsageProps) => (
+  <Span
+    tone={isFull(percent ?? 0) ? 'degraded' : 'plain'}
+    width={PERCENT_COLUMNS}
+    align="right"
+    text={percent === undefined ? '' : `${percent} %`}
+  />
+);
+
+/** A bar of `bar` columns and a percentage, at the right of `width` columns. */
+export const UsageBar = ({ percent, bar, width }: UsageProps & { bar: number; width: number }) => (
+  <Cell width={width} align="right">
+    <MeterBar percent={percent} columns={bar} />
+    <Span gap={Math.min(1, bar)} />
+    <Percentage percent={percent} />
+  </Cell>
+);
 
 const figureColumns = (state: AppState, bar: number): Columns<NodeItem> => {
   const { sort } = topFrame(state.ui);
@@ -125,10 +120,7 @@ const figureColumns = (state: AppState, bar: number): Columns<NodeItem> => {
 };
 
 const uptimeText = (state: AppState, { name, reachable }: NodeState): string => {
-  const upMs = snapshotIfFresh(
-    displayedData(state).facts.units.get(name),
-    displayedData(state).nowMs,
-  )?.monotonicMs;
+  const upMs = nodeUptimeMs(state, name);
   return reachable && upMs !== undefined ? UNIT_COLUMNS.uptime.text(upMs) : '';
 };
 
@@ -149,6 +141,10 @@ const nodeNote = (
 };
 
 const UNREACHABLE_LABELS = { booting: 'booting?', stopping: 'stopping', none: 'no reply' } as const;
+
+/** The word for a node's state. */
+export const nodeWord = (node: Shown<NodeState>): string =>
+  node.reachable ? wordOf(node) : UNREACHABLE_LABELS[node.power ?? 'none'];
 
 type NodeItem = { readonly node: NodeState; readonly isSelected: boolean };
 
@@ -171,9 +167,6 @@ const serviceCellText = (
   return clip(`${mark}${selectionMark} ${status}`.trimEnd(), cellWidth - 1);
 };
 
-/** The row of headings: the usual one, or the one above it, which has every second name if they are staggered. */
-type HeadingRow = 'lower' | 'upper';
-
 /** With a width of its own, a heading may reach into the next column. */
 const heading = (text: string, tone: Tone) => (
   <Cell tone={tone} width={width(text)}>
@@ -182,56 +175,42 @@ const heading = (text: string, tone: Tone) => (
 );
 
 /** Returns one column for each service. Columns that are too narrow for a name share the heading SERVICES. */
-const serviceColumns = (
-  state: AppState,
-  { cells, headings }: ReturnType<typeof nodeWidths>,
-  theme: Theme,
-  row: HeadingRow,
-): Columns<NodeItem> => {
+const serviceColumns = (state: AppState, cellWidth: number, theme: Theme): Columns<NodeItem> => {
   const { cluster } = displayedData(state);
   const { instances } = shownHealthOf(state);
   const { column: selectedService } = topFrame(state.ui);
-  const headingOf = (name: string, index: number) => {
-    if (headings === 'shared') return index === 0 && heading('SERVICES', 'column');
-    const isUpper = headings === 'staggered' && index % 2 === 1;
-    const tone = name === selectedService ? 'key' : 'column';
-    return isUpper === (row === 'upper') && heading(clip(name, CELL_WIDTH.max - 1), tone);
-  };
-  return mainServices(state.topology)
-    .slice(0, cells.length)
-    .map(({ name }, index): Column<NodeItem> => {
-      const instanceOn = (node: NodeState) => instances.get(instanceId(name, node.name));
-      const cellWidth = cells[index] ?? CELL_WIDTH.mark;
-      return {
-        title: headingOf(name, index),
-        width: cellWidth,
-        gap: 0,
-        tone: ({ node, isSelected }) => {
-          if (isSelected && name === selectedService) return 'cursor';
-          const instance = instanceOn(node);
-          return instance ? displayedVerdict(instance, cluster) : 'faint';
-        },
-        cell: ({ node }) => {
-          const instance = instanceOn(node);
-          return instance ? serviceCellText(state, instance, cellWidth, theme) : theme.symbols.dot;
-        },
-      };
-    });
+  const names = cellWidth === 0 ? [] : mainServices(state.topology).map(({ name }) => name);
+  const headingOf = (name: string, index: number) =>
+    cellWidth < CELL_WIDTH.abbreviated
+      ? index === 0 && heading('SERVICES', 'column')
+      : heading(abbreviate(name, names, cellWidth - 1), name === selectedService ? 'key' : 'column');
+  return names.map((name, index): Column<NodeItem> => {
+    const instanceOn = (node: NodeState) => instances.get(instanceId(name, node.name));
+    return {
+      title: headingOf(name, index),
+      width: cellWidth,
+      gap: 0,
+      tone: ({ node, isSelected }) => {
+        if (isSelected && name === selectedService) return 'cursor';
+        const instance = instanceOn(node);
+        return instance ? displayedVerdict(instance, cluster) : 'faint';
+      },
+      cell: ({ node }) => {
+        const instance = instanceOn(node);
+        return instance ? serviceCellText(state, instance, cellWidth, theme) : theme.symbols.dot;
+      },
+    };
+  });
 };
 
-/** The columns of a node's row, with the titles of one row of headings. */
-export const nodeColumns = (
-  state: AppState,
-  columns: number,
-  theme: Theme,
-  row: HeadingRow = 'lower',
-): Columns<NodeItem> => {
+/** The columns of a node's row. */
+export const nodeColumns = (state: AppState, columns: number, theme: Theme): Columns<NodeItem> => {
   const widths = nodeWidths(state, columns);
   const { facts } = displayedData(state);
   const shownNode = ({ node }: NodeItem) => shownHealthOf(state).nodes.get(node.name) ?? node;
   const stateText = (item: NodeItem): string => {
     const node = shownNode(item);
-    return `${theme.glyph(markOf(node))} ${node.reachable ? node.verdict : UNREACHABLE_LABELS[node.power ?? 'none']}`;
+    return `${theme.glyph(markOf(node))} ${nodeWord(node)}`;
   };
   const sshStatusOf = ({ name, connection }: NodeState) => {
     const [text, tone] = sshStatusLabel(connection, facts.pushed.get(name), facts.rights.get(name));
@@ -262,11 +241,11 @@ export const nodeColumns = (
     },
   ];
   return [
-    ...leadingColumns.map((column) => (column && row === 'upper' ? { ...column, title: '' } : column)),
-    ...serviceColumns(state, widths, theme, row),
+    ...leadingColumns,
+    ...serviceColumns(state, widths.cell, theme),
     {
       tone: ({ node }) => (node.hostFaults.length > 0 ? 'down' : 'plain'),
-      cell: ({ node }) => nodeNote(state, node, widths.headings !== 'shared'),
+      cell: ({ node }) => nodeNote(state, node, widths.cell >= CELL_WIDTH.titled),
     },
   ];
 };

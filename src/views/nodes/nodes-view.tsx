@@ -10,7 +10,7 @@ import { Row } from '../parts/boxes.tsx';
 import { Cells, Headings } from '../parts/data-table.tsx';
 import { EmptyList, List } from '../parts/list.tsx';
 import { Cell, Label } from '../parts/text.tsx';
-import { hasStaggeredHeadings, nodeColumns } from './node-cells.tsx';
+import { nodeColumns } from './node-cells.tsx';
 
 /** The row of a group. It shows whether any of its nodes is marked, because the next action applies to marks. */
 const GroupCells = ({ group: { name, verdict, message, nodes, isFolded } }: { readonly group: GroupRow }) => {
@@ -40,17 +40,11 @@ const NodeList = () => {
   const viewport = useViewport();
   const theme = useTheme();
   const columns = nodeColumns(state, viewport.columns, theme);
-  const isStaggered = hasStaggeredHeadings(state, viewport.columns);
   return (
     <>
-      {isStaggered && <Headings columns={nodeColumns(state, viewport.columns, theme, 'upper')} />}
       <Headings columns={columns} />
       {rows.length === 0 && <EmptyList>No nodes.</EmptyList>}
-      <List
-        items={rows}
-        idOf={({ id }) => id}
-        rows={Math.min(rows.length, viewport.rows - 1 - Number(isStaggered))}
-      >
+      <List items={rows} idOf={({ id }) => id} rows={Math.min(rows.length, viewport.rows - 1)}>
         {(row, isSelected) => {
           if (row.kind === 'group') return <GroupCells group={row} />;
           return <Cells columns={columns} item={{ node: row.node, isSelected }} />;
@@ -61,10 +55,7 @@ const NodeList = () => {
 };
 
 export const NodesView = () => {
-  const { columns } = useViewport();
-  const rows = useSelector(
-    (state) => nodeRowsOf(state).length + 1 + Number(hasStaggeredHeadings(state, columns)),
-  );
+  const rows = useSelector((state) => nodeRowsOf(state).length + 1);
   return (
     <ListWithPane listRows={rows}>
       <NodeList />

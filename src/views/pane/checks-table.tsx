@@ -15,7 +15,7 @@ import type { BackendRow } from '../../state/pane/tables.ts';
 import { backendRows } from '../../state/pane/tables.ts';
 import { displayedData } from '../../state/state.ts';
 import type { Columns } from '../parts/data-table.tsx';
-import { WORST_FIRST } from '../verdict-labels.ts';
+import { checkStatus, WORST_FIRST } from '../verdict-labels.ts';
 import type { ScopeProps } from './fitted-table.tsx';
 import { FittedTable, NODE_COLUMN, serviceColumn } from './fitted-table.tsx';
 
@@ -61,7 +61,7 @@ export const BackendsTable = ({ scope, rows }: ScopeProps & { readonly rows?: nu
   );
 };
 
-const verdictOf = ({ check: { verdict } }: CheckRow): Verdict => (verdict === 'failing' ? 'down' : verdict);
+const statusOf = ({ check, facts }: CheckRow) => checkStatus(check, facts);
 
 /** The reason for a failure, or else the request that succeeds. */
 const detailOf = ({ check, facts }: CheckRow): string => {
@@ -93,8 +93,8 @@ export const ChecksTable = ({ scope }: ScopeProps) => {
     {
       title: 'RESULT',
       width: 'fit',
-      tone: verdictOf,
-      cell: (row) => `${glyph(verdictOf(row))} ${row.check.verdict}`,
+      tone: (row) => statusOf(row).verdict,
+      cell: (row) => `${glyph(statusOf(row).verdict)} ${statusOf(row).word}`,
     },
     {
       title: 'TOOK',

@@ -1,5 +1,6 @@
 /** Shows the list of what is new: the most important entries that fit, oldest first. */
 
+import { isChange } from '../../history/what-is-new.ts';
 import type { Tone } from '../../hooks/screen/theme.ts';
 import { useAppState } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
@@ -18,7 +19,9 @@ const TONES: Readonly<Record<NewsRow['entry']['severity'], Tone>> = {
 
 const textCell = ({ entry, text, count }: NewsRow) => (
   <Label>
-    <Label tone={TONES[entry.severity]}>{text}</Label>
+    <Label tone={entry.severity === 'info' && isChange(entry) ? 'strong' : TONES[entry.severity]}>
+      {text}
+    </Label>
     {count && <Label tone="faint">{`  ${count}`}</Label>}
   </Label>
 );

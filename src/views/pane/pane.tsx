@@ -2,19 +2,19 @@
 
 import { Box } from 'ink';
 import type { ComponentType, PropsWithChildren } from 'react';
-import type { Size } from '../../hooks/screen/layout.ts';
 import type { TargetAt } from '../../hooks/use-click.ts';
 import { useKeyLabel } from '../../hooks/use-key-label.ts';
 import { useDerived, useSelector } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import { isPaneImportant, paneRowsOf } from '../../state/pane/layout.ts';
 import { paneScopeOf } from '../../state/pane/scope.ts';
-import { NEWS_TAB, openTabOf, paneTabsOf, scopeTabOf } from '../../state/pane/tabs.ts';
-import { newsOf } from '../../state/rows.ts';
-import type { AppState, PaneTab } from '../../state/state.ts';
+import { NEWS_TAB, openTabOf, paneTabsOf } from '../../state/pane/tabs.ts';
+import type { PaneTab } from '../../state/state.ts';
 import { Graphs } from '../curves.tsx';
 import { SubjectPage } from '../detail/subject-page.tsx';
 import { LogTail } from '../log-tail.tsx';
+import { meterLayoutOf } from '../nodes/meter-layout.ts';
+import { NodeMeters } from '../nodes/node-meters.tsx';
 import { Area, Rule } from '../parts/boxes.tsx';
 import { Clickable, indexAtColumn } from '../parts/clickable.tsx';
 import { Preview } from '../parts/page.tsx';
@@ -24,6 +24,7 @@ import { ChecksTable } from './checks-table.tsx';
 import { ErrorsTable } from './errors-table.tsx';
 import type { ScopeProps } from './fitted-table.tsx';
 import { NewsList } from './news-list.tsx';
+import { type PanePart, paneColumnsOf } from './pane-parts.ts';
 import { ProcessTables } from './process-tables.tsx';
 import { RequestsTable } from './requests-table.tsx';
 import { VersionsTable } from './versions-table.tsx';
@@ -46,11 +47,6 @@ const CONTENTS: Readonly<Record<PaneTab, ComponentType<ScopeProps>>> = {
   versions: VersionsTable,
 };
 
-/** From this width on, a second tab stands beside the open one. */
-const TWO_TABS_FROM_COLUMNS = 180;
-const SECOND_TAB_COLUMNS = 70;
-/** The candidates for the second tab. The details of a node already have its graphs. */
-const SECOND_TABS = { usual: ['details', 'graphs', 'log'], withDetails: ['log'] } as const;
 /** The ends of the rule, and the key at its right. */
 const TAB_BAR_MARGINS = 12;
 
@@ -101,76 +97,61 @@ const Content = ({ tab }: { readonly tab: PaneTab }) => {
   );
 };
 
-/** Rows that the list of what is new leaves free are given to a second tab, if there are at least this many. */
-const SECOND_TAB_MIN_ROWS = 4;
-
-/** Chooses a second tab, and says whether it stands beside the open one or below it. */
-const secondTabOf = (state: AppState, { columns, rows }: Size) => {
-  const open = openTabOf(state);
-  const isWide = columns >= TWO_TABS_FROM_COLUMNS;
-  if (open === NEWS_TAB) {
-    // The list also needs a row for its bar, and one for its hint.
-    const freeRows = rows - newsOf(state).length - 2;
-    return { tab: scopeTabOf(state), rows: freeRows >= SECOND_TAB_MIN_ROWS ? freeRows : 0, isBeside: isWide };
-  }
-  const candidates = SECOND_TABS[open === 'details' ? 'withDetails' : 'usual'];
-  return {
-    tab: candidates.find((tab) => tab !== open && paneTabsOf(state).includes(tab)),
-    rows: 0,
-    isBeside: isWide,
-  };
+/** A part of the pane. The open tab has the bar of all tabs, and the others have a title. */
+const Part = ({ tab, rows }: PanePart) => {
+  const { name } = useSelector(paneScopeOf);
+  const isOpen = useSelector(openTabOf) === tab;
+  return (
+    <Area rows={rows}>
+      {isOpen ? (
+        <TabBar name={name} open={tab} />
+      ) : (
+        <Rule>
+          <Label tone="strong">{tab === NEWS_TAB ? tab : `${name}: ${tab}`}</Label>
+        </Rule>
+      )}
+      <Content tab={tab} />
+    </Area>
+  );
 };
-
-const SecondTab = ({ title, tab }: { readonly title: string; readonly tab: PaneTab }) => (
-  <>
-    <Rule>
-      <Label tone="strong">{title}</Label>
-    </Rule>
-    <Content tab={tab} />
-  </>
-);
 
 const Pane = () => {
   const viewport = useViewport();
-  const { name } = useSelector(paneScopeOf);
-  const open = useSelector(openTabOf);
-  const second = useDerived((state) => secondTabOf(state, viewport));
-  if (open === undefined) return null;
-  const first = (
-    <>
-      <TabBar name={name} open={open} />
-      <Content tab={open} />
-    </>
-  );
-  if (second.tab === undefined || (second.rows === 0 && !second.isBeside)) return first;
-  const secondTab = (
-    <SecondTab title={open === NEWS_TAB ? `${name}: ${second.tab}` : second.tab} tab={second.tab} />
-  );
-  return second.rows > 0 ? (
-    <>
-      <Area rows={viewport.rows - second.rows}>{first}</Area>
-      <Area rows={second.rows}>{secondTab}</Area>
-    </>
-  ) : (
+  const paneColumns = useDerived((state) => paneColumnsOf(state, viewport));
+  return (
     <Box columnGap={1}>
-      <Area columns={viewport.columns - SECOND_TAB_COLUMNS - 1}>{first}</Area>
-      <Area columns={SECOND_TAB_COLUMNS}>{secondTab}</Area>
+      {[...paneColumns.entries()].map(([index, { columns, parts }]) => (
+        <Area key={index} columns={columns}>
+          {parts.map((part) => (
+            <Part key={part.tab} {...part} />
+          ))}
+        </Area>
+      ))}
     </Box>
   );
 };
 
-/** Shows a list that needs `listRows`, and the pane in the rows that remain. */
-export const ListWithPane = ({ listRows, children }: PropsWithChildren<{ readonly listRows: number }>) => {
-  const { rows } = useViewport();
-  const paneRows = paneRowsOf(rows, listRows, useSelector(isPaneImportant));
+type ListWithPaneProps = PropsWithChildren<{ readonly listRows: number; readonly hasMeters?: boolean }>;
+
+/** Shows a list that needs `listRows`, and below it the pane. The nodes get meters only if the whole list fits. */
+export const ListWithPane = ({ listRows, hasMeters = false, children }: ListWithPaneProps) => {
+  const { columns, rows } = useViewport();
+  const freeRows = paneRowsOf(rows, listRows, useSelector(isPaneImportant));
+  const isListComplete = listRows <= rows - freeRows;
+  const meters = useDerived((state) =>
+    hasMeters && isListComplete ? meterLayoutOf(state, { columns, rows: freeRows }) : undefined,
+  );
   return (
     <>
-      <Area rows={rows - paneRows}>{children}</Area>
-      {paneRows > 0 && (
-        <Area rows={paneRows}>
-          <Pane />
+      <Area rows={rows - freeRows}>{children}</Area>
+      {meters && (
+        <Area rows={meters.rows}>
+          <NodeMeters layout={meters} />
         </Area>
       )}
+      <Area rows={freeRows - (meters?.rows ?? 0)}>
+        <Pane />
+      </Area>
     </>
   );
 };

@@ -13,7 +13,8 @@ export const KeyHint = memo(({ command, tone = 'faint', children }: Props) => {
   if (key === undefined) return null;
   return (
     <Label>
-      <Span tone="key" text={key} /> <Span tone={tone} text={children} />
+      <Span tone="key" gap={children === '' ? 0 : 1} text={key} />
+      <Span tone={tone} text={children} />
     </Label>
   );
 });

@@ -13,12 +13,15 @@ import { Area, Bar, Region, Stack } from './boxes.tsx';
 import { Clickable } from './clickable.tsx';
 import { Cell, Label, Span } from './text.tsx';
 
-/** A row whose first column is for the cursor. The selected row is marked from edge to edge. */
-export const ListRow = ({ isSelected, children }: PropsWithChildren<{ readonly isSelected: boolean }>) => {
+type ListRowProps = PropsWithChildren<{ readonly isSelected: boolean; readonly gutter?: ReactNode }>;
+
+/** A row whose first column is for the cursor, or else for `gutter`. The selected row is marked from edge to edge. */
+export const ListRow = ({ isSelected, gutter, children }: ListRowProps) => {
   const { cursor } = useTheme().symbols;
+  const firstCell = isSelected ? <Cell tone="key">{cursor}</Cell> : gutter;
   return (
-    <Bar tone={isSelected ? 'cursor' : undefined} paddingLeft={isSelected ? 0 : 1}>
-      {isSelected && <Cell tone="key">{cursor}</Cell>}
+    <Bar tone={isSelected ? 'cursor' : undefined} paddingLeft={firstCell ? 0 : 1}>
+      {firstCell}
       {children}
     </Bar>
   );
@@ -38,6 +41,8 @@ export type ListProps<Item> = {
   readonly minRows?: number;
   /** This item stays visible while the cursor is in another list. */
   readonly isKept?: (item: Item) => boolean;
+  /** A cell of one column, which stands in the cursor's place while the row is not selected. */
+  readonly gutterOf?: (item: Item) => ReactNode;
   /** The cells of one row. */
   readonly children: (item: Item, isSelected: boolean) => ReactNode;
 };
@@ -46,14 +51,17 @@ type ItemProps = {
   readonly item: unknown;
   readonly isSelected: boolean;
   readonly cells: ListProps<never>['children'];
+  readonly gutterOf: ListProps<never>['gutterOf'];
 };
 
 /** One row. It is memoised, so that a move of the cursor renders only the two rows that change. */
-const ItemRow = memo(({ item, isSelected, cells }: ItemProps) => (
-  <ListRow isSelected={isSelected}>{cells(item as never, isSelected)}</ListRow>
+const ItemRow = memo(({ item, isSelected, cells, gutterOf }: ItemProps) => (
+  <ListRow isSelected={isSelected} gutter={gutterOf?.(item as never)}>
+    {cells(item as never, isSelected)}
+  </ListRow>
 ));
 
-const VisibleRows = <Item,>({ items, idOf, isHeading, isKept, children }: ListProps<Item>) => {
+const VisibleRows = <Item,>({ items, idOf, isHeading, isKept, gutterOf, children }: ListProps<Item>) => {
   const { rows } = useViewport();
   const selectedId = useSelector(selectedRow, 'cursor');
   const scroll = useSelector(({ ui }) => topFrame(ui).scroll, 'cursor');
@@ -71,7 +79,13 @@ const VisibleRows = <Item,>({ items, idOf, isHeading, isKept, children }: ListPr
   return (
     <Clickable flexDirection="column" flexShrink={0} targetAt={targetAt}>
       {visibleItems.map((item, offset) => (
-        <ItemRow key={idOf(item)} item={item} isSelected={top + offset === index} cells={children} />
+        <ItemRow
+          key={idOf(item)}
+          item={item}
+          isSelected={top + offset === index}
+          cells={children}
+          gutterOf={gutterOf}
+        />
       ))}
     </Clickable>
   );

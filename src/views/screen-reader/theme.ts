@@ -10,6 +10,8 @@ export const SCREEN_READER: Theme = {
     unfolded: '',
     cursor: '',
     mark: '',
+    needed: '',
+    dependant: '',
     rule: ' ',
     dot: '',
     check: '',

@@ -7,15 +7,14 @@
  */
 
 import { Box, Spacer } from 'ink';
-import { hasUnsafeStart } from '../../act/plan/fix-steps.ts';
+import type { PropsWithChildren } from 'react';
 import { noKnownStepText } from '../../diagnose/clues/clues.ts';
 import type { NextStep } from '../../diagnose/steps/proposal.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import { targetName } from '../../model/actions/action-name.ts';
-import { localRunningRollouts } from '../../state/actions.ts';
-import { displayedCluster, nextStepId, nextStepsOf } from '../../state/derived.ts';
-import { availability, keyLabel, liveBindings } from '../../state/keys/bindings.ts';
+import { nextStepId, nextStepsOf } from '../../state/derived.ts';
+import { keyLabel } from '../../state/keys/bindings.ts';
 import { headerState } from '../../state/progress-banner.ts';
 import { selectedRow } from '../../state/rows.ts';
 import { type AppState, displayedData } from '../../state/state.ts';
@@ -27,7 +26,8 @@ import { KeyHint } from '../parts/key-hint.tsx';
 import { RowDetails } from '../parts/list.tsx';
 import { Field, Section } from '../parts/page.tsx';
 import { Cell, Label, Paragraph } from '../parts/text.tsx';
-import { width, wrapTo } from '../text.ts';
+import { width } from '../text.ts';
+import { keysOfStep, stepKeysText, stepLines, stepText } from './step-line.ts';
 
 /** The steps that are sure to help. A last resort is left to the view of all steps, which marks it as such. */
 const reliableSteps = (state: AppState): readonly NextStep[] =>
@@ -66,10 +66,6 @@ const summaryText = (steps: readonly NextStep[]): string => {
   return `${steps.length} steps${manualCount === 0 ? '' : `, ${manualCount} manual`}. ${order}`;
 };
 
-const canFix = (state: AppState): boolean =>
-  localRunningRollouts(state).length === 0 &&
-  liveBindings(state).some((binding) => binding.command === 'fix' && availability(state, binding) === true);
-
 const noStepsText = (state: AppState): string => {
   const { cluster } = displayedData(state);
   const { causes, verdict } = cluster;
@@ -85,52 +81,62 @@ const STEP_MAX_COLUMNS = 44;
 const TIME_COLUMNS = 7;
 /** The summary needs this many rows. A confirmation leaves fewer, and those are needed for the steps. */
 const SUMMARY_FROM_ROWS = 6;
-/** The columns that must be left beside a step in the header for each key: the step itself comes first. */
-const COLUMNS_FOR_HINT = { fix: 16, logs: 24, allSteps: 50 } as const;
+/** The count of all steps needs this many free columns beside the first step. */
+const COLUMNS_FOR_COUNT = 50;
 
 const timeTone = ({ action }: NextStep) => (action === undefined ? 'faint' : 'plain');
 
-/** The first steps, as many as fit the viewport; nothing if no step is sure to help. */
+const StepLine = ({ label, text, children }: PropsWithChildren<Record<'label' | 'text', string>>) => (
+  <Row paddingRight={1}>
+    <Cell tone="column" width={LABEL_COLUMNS}>
+      {label}
+    </Cell>
+    <Label>{text}</Label>
+    <Spacer />
+    <Box columnGap={2} flexShrink={0}>
+      {children}
+    </Box>
+  </Row>
+);
+
+/** The first steps, as many as fit the viewport; nothing if no step is sure to help. The first one always has a key. */
 export const NextSteps = () => {
   const { columns, rows } = useViewport();
   const state = useSelector(headerState);
-  const textColumns = columns - LABEL_COLUMNS - 1;
-  const allSteps = reliableSteps(state);
+  const [first, ...laterSteps] = reliableSteps(state);
+  if (first === undefined) return null;
+  const keys = keysOfStep(state, first);
+  const text = stepText(state, first);
+  const size = { columns: columns - LABEL_COLUMNS - 1, rows };
+  const lines = stepLines(text, size, width(stepKeysText(state, keys)));
+  // The first step is complete before a second one is listed.
+  const listedSteps = laterSteps.slice(0, rows - lines.length);
   const stepCount = nextStepsOf(state).length;
-  const textOf = (step: NextStep): string => {
-    const { message, why, action, retry, expectedMs } = step;
-    // Without its reason, a refused step would read as advice to do it by hand.
-    if (step.isRefused) return `${message} (held back: ${why})`;
-    if (retry !== undefined) return `${message}: ${why}`;
-    if (action && hasUnsafeStart(displayedCluster(state), action)) return `${message} (not known to be safe)`;
-    return action && expectedMs ? `${message} (about ${spanText(expectedMs)})` : message;
-  };
-  const firstText = allSteps[0] ? textOf(allSteps[0]) : '';
-  // The first step is complete before a second one is listed. A retry keeps one row, because its key stands beside it.
-  const firstLines = allSteps[0]?.retry ? [firstText] : wrapTo(firstText, textColumns, rows);
-  const steps = allSteps.slice(0, Math.min(rows, rows - firstLines.length + 1));
-  const spareColumns = columns - width(firstText);
-  return steps.map((step, index) => (
-    <Row key={step.id} paddingRight={1} height={index === 0 ? firstLines.length : 1}>
-      <Cell tone="column" width={LABEL_COLUMNS}>
-        {index === 0 ? 'next' : 'then'}
-      </Cell>
-      <Label>{index === 0 ? firstLines.join('\n') : textOf(step)}</Label>
-      <Spacer />
-      <Box columnGap={2} flexShrink={0} marginLeft={step.retry ? 1 : 0}>
-        {index === 0 && spareColumns >= COLUMNS_FOR_HINT.logs && step.manualTarget && (
-          <KeyHint command="logs">logs</KeyHint>
-        )}
-        {step.action?.verb === 'undrain' && <KeyHint command="undrain">{''}</KeyHint>}
-        {index === 0 && (step.retry || spareColumns >= COLUMNS_FOR_HINT.fix) && canFix(state) && (
-          <KeyHint command="fix">{step.retry ? 'retry' : 'fix'}</KeyHint>
-        )}
-        {index === 0 && spareColumns >= COLUMNS_FOR_HINT.allSteps && stepCount > steps.length && (
-          <KeyHint command="next-steps">{`(${stepCount} in all)`}</KeyHint>
-        )}
-      </Box>
-    </Row>
-  ));
+  const hasCount =
+    keys[0]?.command !== 'next-steps' &&
+    stepCount > listedSteps.length + 1 &&
+    columns - width(text) >= COLUMNS_FOR_COUNT;
+  const hints = [
+    ...keys,
+    ...(hasCount ? [{ command: 'next-steps', label: `(${stepCount} in all)` } as const] : []),
+  ];
+  return (
+    <>
+      {[...lines.entries()].map(([index, line]) => (
+        <StepLine key={index} label={index === 0 ? 'next' : ''} text={line}>
+          {index === lines.length - 1 &&
+            hints.map(({ command, label }) => (
+              <KeyHint key={command} command={command}>
+                {label}
+              </KeyHint>
+            ))}
+        </StepLine>
+      ))}
+      {listedSteps.map((step) => (
+        <StepLine key={step.id} label="then" text={stepText(state, step)} />
+      ))}
+    </>
+  );
 };
 
 const StepTable = ({ steps }: { readonly steps: readonly NextStep[] }) => {

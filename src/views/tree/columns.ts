@@ -10,9 +10,11 @@ import { formatCpu, formatRate, formatShare, formatSize } from '../../model/text
 import { type DependencyNode, dependencyForest } from '../../model/topology/graph.ts';
 import { measuredFigures, UNIT_FIGURES } from '../../state/figures.ts';
 import { type AppState, displayedData, type Figure, type Figures, treeFrame } from '../../state/state.ts';
+import { needsByServiceOf } from '../../state/tree/needs.ts';
 import { isUnnamedLevel } from '../../state/tree/rows.ts';
 import { width } from '../text.ts';
 import { createWidthBudget } from '../width-budget.ts';
+import { needsText } from './needs-text.ts';
 
 /** One cell for each node: a mark and a word, or the mark alone if the cell is narrow. */
 export type NodeCells = {
@@ -44,6 +46,10 @@ export type TreeColumns = {
   /** The numbers of unnamed levels, with the gap after them. */
   readonly level: number;
   readonly name: number;
+  /** The services that each one needs, with the gap after them. */
+  readonly needs: number;
+  /** The blanks that align an instance's state with that of its service. Its reason needs them in a narrow terminal. */
+  readonly instanceIndent: number;
   readonly state: number;
   /** Undefined if the nodes are too many: each row then names its exceptions, in `exceptions` columns. */
   readonly cells?: NodeCells;
@@ -61,6 +67,8 @@ export type TreeShape = {
   readonly nodes: readonly NodeName[];
   /** The width of the longest name. */
   readonly nameColumns: number;
+  /** The width of the longest list of needs; 0 if no service needs another. */
+  readonly needsColumns: number;
   readonly hasLevelNumbers: boolean;
   readonly hasVersions: boolean;
   readonly measured: ReadonlySet<keyof Figures>;
@@ -75,6 +83,9 @@ const MARGINS = 3;
 export const CURVE_COLUMNS = 11;
 const VERSION_COLUMNS = 9;
 const NAME_WIDTH = { min: 12, usual: 20, max: 50 };
+const NEEDS_WIDTH = { min: 10, usual: 19, wide: 26, max: 56 };
+export const NEEDS_GAP = 1;
+const ALIGNED_INSTANCES_FROM_COLUMNS = 120;
 const STATE_WIDTH = { min: 24, usual: 29, wide: 40, max: 60 };
 const EXCEPTIONS_WIDTH = { min: 18, usual: 28, max: 50 };
 const CELL_MAX = 11;
@@ -131,7 +142,7 @@ const isMeasured = (measured: TreeShape['measured'], name: keyof Figures): boole
 
 /** The columns of the tree in a terminal that is `columns` wide. The statements are in the order of importance. */
 export const treeColumns = (shape: TreeShape, columns: number): TreeColumns => {
-  const { nodes, nameColumns, measured } = shape;
+  const { nodes, nameColumns, needsColumns, measured } = shape;
   // `take` reserves a width if all of it fits. `grow` widens a column as far as the remaining space allows.
   const { take, grow } = createWidthBudget(columns - MARGINS);
   const takeFigures = (...names: readonly UnitFigure[]) =>
@@ -142,13 +153,19 @@ export const treeColumns = (shape: TreeShape, columns: number): TreeColumns => {
   let state = grow(0, STATE_WIDTH.min);
   const hasCells = layout === 'cells' && take(nodes.length * (narrowestCell(nodes) + 1));
   let exceptions = layout === 'exceptions' ? grow(0, EXCEPTIONS_WIDTH.min) : 0;
-  const figures = takeFigures('requests', 'errors');
+  const figures = takeFigures('errors');
   if (exceptions > 0) exceptions = grow(exceptions, EXCEPTIONS_WIDTH.usual);
-  figures.push(...takeFigures('memory', 'cpu', 'p95'));
+  const needsUpTo = (max: number): number =>
+    needsColumns === 0 ? 0 : Math.min(max, Math.max(needsColumns, width('NEEDS')) + NEEDS_GAP);
+  let needs = take(needsUpTo(NEEDS_WIDTH.min)) ? needsUpTo(NEEDS_WIDTH.min) : 0;
+  needs = grow(needs, needsUpTo(NEEDS_WIDTH.usual));
+  figures.push(...takeFigures('requests', 'memory', 'cpu', 'p95'));
   state = grow(state, STATE_WIDTH.usual);
+  needs = grow(needs, needsUpTo(NEEDS_WIDTH.wide));
   name = grow(name, Math.min(nameColumns, NAME_WIDTH.max));
   figures.push(...takeFigures('uptime'));
   const version = shape.hasVersions && take(VERSION_COLUMNS) ? VERSION_COLUMNS : 0;
+  needs = grow(needs, needsUpTo(NEEDS_WIDTH.max));
   const cellMax = Math.min(CELL_MAX, Math.floor((2 * ALL_CELLS_MAX) / nodes.length) - 1);
   const cells = hasCells ? cellsOf(nodes, grow(narrowestCell(nodes), cellMax, nodes.length)) : undefined;
   state = grow(state, STATE_WIDTH.wide);
@@ -161,6 +178,8 @@ export const treeColumns = (shape: TreeShape, columns: number): TreeColumns => {
   return {
     level,
     name,
+    needs,
+    instanceIndent: columns >= ALIGNED_INSTANCES_FROM_COLUMNS ? needs : 0,
     state,
     cells,
     exceptions,
@@ -181,7 +200,18 @@ const sortedColumns = ({ nameColumns, measured }: TreeShape, columns: number, so
   const figures = UNIT_FIGURES.filter(
     (figure) => figure === sort || (isMeasured(measured, figure) && take(UNIT_COLUMNS[figure].width)),
   );
-  return { level: 0, name, state, exceptions: 0, version: 0, figures, curved: [], sort };
+  return {
+    level: 0,
+    name,
+    needs: 0,
+    instanceIndent: 0,
+    state,
+    exceptions: 0,
+    version: 0,
+    figures,
+    curved: [],
+    sort,
+  };
 };
 
 /** The columns of the tree as it is now sorted, in a terminal that is `columns` wide. */
@@ -195,6 +225,12 @@ export const treeColumnsOf = (state: AppState, columns: number): TreeColumns => 
   const shape: TreeShape = {
     nodes: inventory.nodes.map(({ name }) => name),
     nameColumns: nameColumnsOf(indentedServices, inventory.nodes),
+    needsColumns: Math.max(
+      0,
+      ...needsByServiceOf(state)
+        .values()
+        .map((needs) => width(needsText(needs))),
+    ),
     hasLevelNumbers: isByLevel && topology.levels.some((level) => isUnnamedLevel(topology, level)),
     hasVersions: [...versions].some(([, nodeVersions]) => nodeVersions.units.some((unit) => unit.package)),
     measured: measuredFigures(state),

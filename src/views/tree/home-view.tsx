@@ -1,4 +1,4 @@
-/** The home view: the tree, and below it the pane of the selected row. */
+/** The home view: the tree, and below it the meters of the nodes, what is new, and the pane of the selected row. */
 
 import { useSelector } from '../../hooks/use-store.ts';
 import { treeRowsOf } from '../../state/rows.ts';
@@ -13,7 +13,7 @@ export const HomeView = () => {
   return isEmpty ? (
     <Tree />
   ) : (
-    <ListWithPane listRows={rows + 1}>
+    <ListWithPane listRows={rows + 1} hasMeters>
       <Tree />
     </ListWithPane>
   );

@@ -10,18 +10,21 @@ import type { InstanceState, LevelState, NodeState, Verdict } from '../../model/
 import { isStandby } from '../../model/lookup.ts';
 import { listNames } from '../../model/text/name-lists.ts';
 import { plural } from '../../model/text/phrases.ts';
+import type { ServiceName } from '../../model/topology.ts';
 import { aggregateFigures, instanceFiguresOf } from '../../state/figures.ts';
 import { repeatsHeadline } from '../../state/said-once.ts';
-import { markOf, shownHealthOf } from '../../state/shown-health.ts';
+import { markOf, shownHealthOf, wordOf } from '../../state/shown-health.ts';
 import { type AppState, displayedData } from '../../state/state.ts';
+import { needsByServiceOf, relativesOf } from '../../state/tree/needs.ts';
 import type { ServiceRow, TreeRow } from '../../state/tree/rows.ts';
 import { drawnSamples, trendOf } from '../../state/trends.ts';
 import { versionText } from '../../state/versions.ts';
 import { FigureCells } from '../figures.tsx';
-import { Span, type SpanProps, Spans } from '../parts/text.tsx';
+import { Cell, Span, type SpanProps, Spans } from '../parts/text.tsx';
 import { width } from '../text.ts';
 import { displayedVerdict, instanceCell, isNodeDead } from '../verdict-labels.ts';
-import { type NodeCells, type TreeColumns, VERDICT_COLUMNS } from './columns.ts';
+import { NEEDS_GAP, type NodeCells, type TreeColumns, VERDICT_COLUMNS } from './columns.ts';
+import { needsText } from './needs-text.ts';
 import {
   asideText,
   branchText,
@@ -125,6 +128,20 @@ const GLYPH_COLUMNS = 2;
 /** The blanks before the aside, which is a faint note in the unused part of the STATE column. */
 const ASIDE_GAP = 2;
 
+/** Marks a service that the selected one needs, or that needs the selected one. */
+const RelationMark = ({ service }: { readonly service: ServiceName }) => {
+  const { symbols } = useTheme();
+  const mark = useSelector((state) => {
+    const relatives = relativesOf(state);
+    if (relatives?.dependants.includes(service)) return symbols.dependant;
+    return relatives?.needed.includes(service) ? symbols.needed : ' ';
+  }, 'cursor');
+  return <Cell tone="key">{mark}</Cell>;
+};
+
+export const gutterOf = (row: TreeRow) =>
+  row.kind === 'service' && <RelationMark service={row.service.name} />;
+
 const Service = ({ row: evaluatedRow, columns }: RowProps<ServiceRow>) => {
   const shown = useSelector(shownHealthOf);
   const row = useMemo(() => shownServiceRow(shown, evaluatedRow), [shown, evaluatedRow]);
@@ -133,6 +150,7 @@ const Service = ({ row: evaluatedRow, columns }: RowProps<ServiceRow>) => {
   const isMarked = useSelector(({ ui }) => row.folded && row.instances.some(({ id }) => ui.marks.has(id)));
   const label = useSelector((state) => serviceStateText(state, row, stateColumns - GLYPH_COLUMNS));
   const verdictColumns = Math.min(stateColumns, width(label) + GLYPH_COLUMNS);
+  const needs = useSelector(needsByServiceOf).get(row.service.name) ?? [];
   const facts = useSelector((state) => displayedData(state).facts);
   const asideColumns = stateColumns - width(label) - GLYPH_COLUMNS - ASIDE_GAP;
   const aside = useMemo(() => asideText(row, facts, asideColumns), [row, facts, asideColumns]);
@@ -144,6 +162,7 @@ const Service = ({ row: evaluatedRow, columns }: RowProps<ServiceRow>) => {
         isPlain={verdict === 'ok'}
         width={nameColumns}
       />
+      {columns.needs > 0 && <Span width={columns.needs} text={needsText(needs, columns.needs - NEEDS_GAP)} />}
       <Mark verdict={markOf(row.state)} label={label} width={verdictColumns} />
       <Span tone="faint" width={stateColumns - verdictColumns} text={aside && `  ${aside}`} />
       {cells === undefined ? (
@@ -161,7 +180,7 @@ const Instance = ({ row, columns }: RowProps<Extract<TreeRow, { kind: 'instance'
   );
   const cluster = useCluster();
   const mark = displayedVerdict(instance, cluster);
-  const verdict = isNodeDead(cluster, instance.node) ? mark : instance.verdict;
+  const word = isNodeDead(cluster, instance.node) ? mark : wordOf(instance);
   const theme = useTheme();
   const isMarked = useSelector(({ ui }) => ui.marks.has(instance.id));
   const isSorted = columns.sort !== undefined;
@@ -171,11 +190,11 @@ const Instance = ({ row, columns }: RowProps<Extract<TreeRow, { kind: 'instance'
         branch={branchText(row, isMarked, theme)}
         name={isSorted ? instance.id : instance.node}
         isPlain={!isMarked}
-        width={columns.name}
+        width={columns.name + columns.instanceIndent}
       />
       <Mark
         verdict={mark}
-        label={columns.state > 1 ? verdict : ''}
+        label={columns.state > 1 ? word : ''}
         width={Math.min(columns.state, VERDICT_COLUMNS)}
         gap={1}
       />
@@ -189,7 +208,7 @@ const NodeAtFault = ({ node: evaluatedNode }: { readonly node: NodeState }) => {
   const { name, verdict, reason, failedUnits = [] } = node;
   const failedUnitsText = failedUnits.length > 0 && `failed: ${listNames(failedUnits.map(unitLabel))}`;
   const text = useSelector((state) =>
-    repeatsHeadline(state, reasonText(reason)) ? verdict : reasonText(reason),
+    repeatsHeadline(state, reasonText(reason)) ? wordOf(node) : reasonText(reason),
   );
   const label = [`Node ${name}`, text || failedUnitsText].filter(Boolean).join(' · ');
   return <Mark verdict={failedUnitsText && verdict === 'ok' ? 'degraded' : markOf(node)} label={label} />;

@@ -21,39 +21,33 @@ import { SYSTEM_LEVEL } from '../../model/topology.ts';
 import { isStartDone, isUp, phaseOf } from '../../model/unit-state.ts';
 import { roleText } from '../../state/roles.ts';
 import { isReasonInHeadline, repeatsHeadline } from '../../state/said-once.ts';
-import type { Shown, ShownHealth } from '../../state/shown-health.ts';
+import { type Shown, type ShownHealth, wordOf } from '../../state/shown-health.ts';
 import type { AppState } from '../../state/state.ts';
 import type { ServiceRow, TreeRow } from '../../state/tree/rows.ts';
 import { NEEDS_RESTART, needsRestart } from '../../state/versions.ts';
 import { width } from '../text.ts';
 import { displayedVerdict, WORST_FIRST } from '../verdict-labels.ts';
 
-/** Returns the tone of a verdict in the tree. Blocked and unknown are plain here, because no problem may be faint. */
-export const toneOf = (verdict: Verdict): Tone =>
-  verdict === 'blocked' || verdict === 'unknown' ? 'plain' : verdict;
+/** Returns the tone of a verdict in the tree. Unknown is plain here, because no problem may be faint. */
+export const toneOf = (verdict: Verdict): Tone => (verdict === 'unknown' ? 'plain' : verdict);
 
 /** Returns "Level 1 · Storage". The operating system's level gets no number, because it is listed last. */
 export const levelName = ({ number, title }: LevelState, separator = ' · '): string =>
   number === SYSTEM_LEVEL ? title : `Level ${number}${title && separator}${title}`;
 
-/** Verdicts are padded to this width, so that the reasons are aligned. */
-const VERDICT_COLUMNS = 8;
-
 const firstClauseOf = (text: string): string => text.replace(/[,:] .*/u, '');
 
-const withVerdict = (verdict: Verdict, text: string): string =>
-  `${verdict.padEnd(VERDICT_COLUMNS)} ${text}`.trimEnd();
+/** Returns "degraded: needs chainfire". A blocked service's reason continues its word: "blocked by chainfire". */
+const withVerdict = (state: Shown<{ readonly verdict: Verdict }>, text: string): string =>
+  [wordOf(state), text].filter(Boolean).join(text.startsWith('by ') ? ' ' : ': ');
 
-/** The text of the STATE column. "no quorum: 1 of 3" is enough on its own; "blocked  by chainfire" needs both parts. */
-export const stateText = ({
-  verdict,
-  reason,
-  quorum,
-}: Pick<ServiceState, 'verdict' | 'reason' | 'quorum'>): string => {
-  if (reason === undefined) return verdict;
+/** The text of the STATE column. "no quorum: 1 of 3" is enough on its own; "blocked by chainfire" needs both parts. */
+export const stateText = (state: Shown<Pick<ServiceState, 'verdict' | 'reason' | 'quorum'>>): string => {
+  const { verdict, reason, quorum } = state;
+  if (reason === undefined) return wordOf(state);
   if (verdict === 'ok' && quorum?.leader !== undefined) return `ok, leader ${quorum.leader}`;
   if (verdict === 'ok' || reason.kind === 'no-quorum') return reasonText(reason);
-  return withVerdict(verdict, reason.kind === 'lost-with' ? shortText(reason) : reasonText(reason));
+  return withVerdict(state, reason.kind === 'lost-with' ? shortText(reason) : reasonText(reason));
 };
 
 /** "primary node03"; undefined unless a replicated database has exactly one, and nothing else needs saying. */
@@ -65,11 +59,13 @@ const primaryText = ({ topology }: AppState, { state, instances }: ServiceRow): 
     : undefined;
 };
 
-const healthyText = (app: AppState, row: ServiceRow): string => {
+/** The forms of a healthy service's state, the longest first. A pending restart is a remark after the state. */
+const healthyTexts = (app: AppState, row: ServiceRow): readonly string[] => {
   const primary = primaryText(app, row);
   const isOutdated = row.instances.some((instance) => needsRestart(app, instance));
-  if (primary === undefined) return isOutdated ? NEEDS_RESTART : stateText(row.state);
-  return `${isOutdated ? NEEDS_RESTART : 'ok'}, ${primary}`;
+  const state = primary === undefined ? stateText(row.state) : `ok, ${primary}`;
+  if (!isOutdated) return [state, firstClauseOf(state)];
+  return [`${state}, ${NEEDS_RESTART}`, `ok, ${NEEDS_RESTART}`];
 };
 
 /** The row with the states that the screen shows. */
@@ -89,19 +85,16 @@ export const shownServiceRow = (
 export const serviceStateText = (app: AppState, row: ServiceRow, columns: number): string => {
   const { verdict, reason } = row.state;
   const fits = (text: string): boolean => width(text) <= columns;
-  if (verdict === 'ok') {
-    const text = healthyText(app, row);
-    return [text, firstClauseOf(text)].find(fits) ?? verdict;
-  }
+  if (verdict === 'ok') return healthyTexts(app, row).find(fits) ?? verdict;
   const full = stateText(row.state);
   if (fits(full) && !isReasonInHeadline(app, reason)) return full;
   const short = shortText(reason);
   const memberLabel = row.instances.find((instance) => instance.verdict !== 'ok')?.label ?? '';
   const shorterForms = [short, firstClauseOf(short), reasonCell(reason), memberLabel]
     .filter((text) => text !== '' && text !== verdict && !repeatsHeadline(app, text))
-    .map((text) => withVerdict(verdict, text));
+    .map((text) => withVerdict(row.state, text));
   // Without its dependency, such a row would look like a fault of its own.
-  const lastResort = reason?.kind === 'lost-with' && fits(short) ? short : verdict;
+  const lastResort = reason?.kind === 'lost-with' && fits(short) ? short : wordOf(row.state);
   return shorterForms.find(fits) ?? lastResort;
 };
 
@@ -147,13 +140,8 @@ const reportedText = ({ service, instances }: ServiceRow, facts: ClusterFacts): 
     })
     .join(', ');
 
-/** Returns the text after the state: the service's further dependencies, or else its reported numbers if they fit. */
+/** Returns the text after the state: how weak its evidence is, or else the service's reported numbers if they fit. */
 export const asideText = (row: ServiceRow, facts: ClusterFacts, columns: number): string => {
-  const names = row.also
-    .map((dependency) => `${isHardDependency(dependency) ? 'needs' : 'wants'} ${dependency.service}`)
-    .join(', ');
-  // Less space than this would show little more than the ellipsis.
-  if (names !== '') return columns < width('wants …') ? '' : names;
   const hasNoCheck =
     row.service.checks.length === 0 && !row.service.groupChecks && !isSystemOrJob(row.service);
   // systemd's state and an open port are weak evidence of health, so the row says if there is no other.

@@ -10,16 +10,17 @@ import { EmptyList, List } from '../parts/list.tsx';
 import { Paragraph, Span, Spans } from '../parts/text.tsx';
 import { isNodeDead } from '../verdict-labels.ts';
 import { type TreeColumns, treeColumnsOf } from './columns.ts';
-import { TreeCells } from './tree-rows.tsx';
+import { gutterOf, TreeCells } from './tree-rows.tsx';
 
 const Heading = (columns: TreeColumns) => {
-  const { level, name, state, cells, exceptions } = columns;
+  const { level, name, needs, state, cells, exceptions } = columns;
   const cluster = useCluster();
   const areDead = [...cluster.nodes.keys()].map((node) => isNodeDead(cluster, node));
   return (
     <Row paddingLeft={1}>
       <Spans>
         <Span width={level + name} gap={1} tone="column" text={level > 0 ? 'LEVEL SERVICE' : 'SERVICE'} />
+        <Span width={needs} tone="column" text="NEEDS" />
         <Span
           width={state}
           gap={cells || exceptions > 0 ? 1 : 0}
@@ -76,7 +77,13 @@ export const Tree = () => {
       {rows.length === 0 ? (
         <EmptyList>No services are known yet.</EmptyList>
       ) : (
-        <List items={rows} idOf={({ id }) => id} isHeading={({ kind }) => kind === 'level'} rows={listRows}>
+        <List
+          items={rows}
+          idOf={({ id }) => id}
+          isHeading={({ kind }) => kind === 'level'}
+          gutterOf={gutterOf}
+          rows={listRows}
+        >
           {(row) => <TreeCells row={row} columns={columns} />}
         </List>
       )}

@@ -10,6 +10,7 @@ import { formatAge } from '../../model/text/durations.ts';
 import { listNodes, nodeRanges } from '../../model/text/name-lists.ts';
 import { plural } from '../../model/text/phrases.ts';
 import { formatCpu, formatSize } from '../../model/text/quantities.ts';
+import type { ListedUnit } from '../../model/unit-list.ts';
 import { isInactive } from '../../model/unit-state.ts';
 import { showsNewsBelowUnits, unitsPaneRowsOf } from '../../state/pane/layout.ts';
 import { condensedLog, logOf } from '../../state/pane/log.ts';
@@ -30,16 +31,25 @@ const NAME_MIN_COLUMNS = 20;
 const NODES_COLUMNS = 12;
 const CURVE_FROM_COLUMNS = 76;
 const DESCRIPTION_FROM_COLUMNS = 100;
+const STATE_COLUMNS = { usual: 15, wide: 31 };
+const WIDE_STATE_FROM_COLUMNS = 130;
 const CPU_SCALE_MIN_PERCENT = 30;
 
 const nameCell = ({ listed, parent }: UnitRow) => (
   <Label wrap="truncate-middle">{`${parent ? '  ' : ''}${unitLabel(listed.unit)}`}</Label>
 );
 
-const stateText = ({ listed }: UnitRow, nowMs: number): string => {
-  if (listed.nextMs !== undefined) return `next in ${formatAge(listed.nextMs - nowMs)}`;
-  return listed.label ?? (isInactive(listed) ? 'inactive' : listed.sub);
+/** "last run ok, next in 3 h", or in a narrow column "ok, next 3 h". */
+const timerText = ({ lastRun, nextMs }: ListedUnit, nowMs: number, isWide: boolean): string | undefined => {
+  const wait = nextMs === undefined ? undefined : formatAge(nextMs - nowMs);
+  if (lastRun === undefined) return wait && `next in ${wait}`;
+  if (lastRun === 'running') return 'running now';
+  if (isWide && wait) return `last run ${lastRun}, next in ${wait}`;
+  return lastRun === 'ok' && wait ? `ok, next ${wait}` : `last run ${lastRun}`;
 };
+
+const stateText = ({ listed }: UnitRow, nowMs: number, isWide: boolean): string =>
+  timerText(listed, nowMs, isWide) ?? listed.label ?? (isInactive(listed) ? 'inactive' : listed.sub);
 
 const memoryText = ({ listed: { bytes } }: UnitRow) => bytes !== undefined && formatSize(bytes);
 
@@ -60,6 +70,7 @@ const UnitTable = () => {
   );
   const freeColumns = useViewport().columns - (hasNodes ? NODES_COLUMNS + 1 : 0);
   const isWide = freeColumns >= DESCRIPTION_FROM_COLUMNS;
+  const hasWideState = freeColumns >= WIDE_STATE_FROM_COLUMNS;
   const markOf = (verdict?: Verdict) => (verdict ? theme.glyph(verdict) : theme.symbols.dot);
   const tone = ({ listed }: UnitRow) => unitVerdict(listed) ?? 'faint';
   const sinceText = ({ listed: { sinceMs } }: UnitRow) => sinceMs && formatAge(nowMs - sinceMs);
@@ -73,7 +84,12 @@ const UnitTable = () => {
   const columns: Columns<UnitRow> = [
     { width: 1, tone, cell: ({ listed }) => markOf(unitVerdict(listed)) },
     { title: 'UNIT', width: isWide ? 32 : undefined, minWidth: NAME_MIN_COLUMNS, cell: nameCell },
-    { title: 'STATE', width: 14, tone, cell: (row) => stateText(row, nowMs) },
+    {
+      title: 'STATE',
+      width: STATE_COLUMNS[hasWideState ? 'wide' : 'usual'],
+      tone,
+      cell: (row) => stateText(row, nowMs, hasWideState),
+    },
     hasNodes && { title: 'NODES', width: NODES_COLUMNS, cell: nodesText },
     freeColumns >= CURVE_FROM_COLUMNS && { width: 8, align: 'right', tone: 'ok', cell: cpuCurve },
     { title: 'CPU', width: 5, align: 'right', cell: cpuText },

@@ -56,7 +56,7 @@ describe('a service', () => {
     const frames: string[] = [];
     await session.until((text) => {
       frames.push(text);
-      return /The link to node03 is slow[\s\S]*chainfire +◐ degraded:? slow/.test(text);
+      return /The link to node03 is slow[\s\S]*chainfire .*◐ degraded:? slow/.test(text);
     });
     expect(frames.filter((text) => pattern`${LOST_QUORUM}|✖`.test(text))).toEqual([]);
     await lab('heal', 'node03');

@@ -23,7 +23,7 @@ describe('the quorum', { tags: 'gate' }, () => {
     const operator = operatorHost();
     const session = await operator.openHealthy();
     await session.press('g');
-    await session.until(/❯.*chainfire +● ok, leader node01/);
+    await session.until(/❯.*chainfire .*● ok, leader node01/);
     await pressAndConfirm(session, 'r', restartTitle('chainfire', '3 nodes'));
     for (const done of [1, 2, 3])
       await expect

@@ -49,7 +49,7 @@ const openConsole = async (routes = '') => {
 
 /** Opens the confirmation, and returns its text once all nodes have answered. */
 const planReboot = async (screen: ProcessSession): Promise<string> => {
-  await screen.press(...paletteKeys('reboot all'));
+  await screen.press(...paletteKeys('reboot 3 nodes'));
   return unwrapText(
     await screen.until(
       (text) => text.includes('Reboot 3 nodes') && !text.includes('not been checked'),

@@ -16,7 +16,7 @@ const rebootAll = async (rewrite: (out: string) => string) => {
   const cluster = simulate({ speed: 4 });
   const screen = await cluster.open([], { columns: 200, rows: 60 });
   await screen.until(HEALTHY);
-  await screen.press(...paletteKeys('reboot all'));
+  await screen.press(...paletteKeys('reboot 3 nodes'));
   await screen.until(READY_FOR_YES);
   const rebootedNodes = () =>
     cluster.fakeSsh.sent.flatMap(({ node, line }) => (line.endsWith('sudo -n systemctl reboot') ? node : []));

@@ -28,7 +28,7 @@ describe('the summary after a boot', () => {
 
   it('the summary after a boot shows a unit in a crash loop as not done', () => {
     expect(viewAfterRestart('stuck-restart', 'node03', 15_000)).toMatch(
-      /^ ✖ The boot has ended, but 7 of 45 steps are not done\.\n +chainfire on node03: exit 3/u,
+      /^ ✖ 38 of 45 steps done\. chainfire on node03 has failed\./u,
     );
   });
 });

@@ -36,10 +36,18 @@ it('shows a new line on a quiet day without a key, once for all nodes, and statu
   expect(statusText(store.getState().cluster)).toMatch(/What is new\n.*iam +Worker 7 suspended \(3 times\)/u);
 });
 
-it('gives the pane to the selected row on a quiet day, but not in an incident', () => {
+it('gives a low pane to the selected row on a quiet day, but not in an incident', () => {
   const lines = { node01: [{ text: 'Worker suspended' }] };
-  expect(mount(storeWith('healthy', lines), 120, 40).press('j')).not.toContain('Worker suspended');
+  expect(mount(storeWith('healthy', lines), 120, 28).press('j')).not.toContain('Worker suspended');
   expect(mount(storeWith('quorum-lost', lines), 120, 40).press('j')).toContain('Worker suspended');
+});
+
+it.each([
+  [120, 40, /─ what is new ─+\n.*Worker suspended\n.*\n─ .*flaredb: +\[\w+\]/u],
+  [164, 28, /─ what is new ─+ ─ .*flaredb: +\[\w+\].*\n.*Worker suspended/u],
+])('shares a pane of a terminal of %ix%i with the selected row', (columns, rows, expected) => {
+  const store = storeWith('healthy', { node01: [{ text: 'Worker suspended' }] });
+  expect(mount(store, columns, rows).press('j')).toMatch(expected);
 });
 
 it('gives the list rows of the tree at 80x24 only while the header names no cause', () => {

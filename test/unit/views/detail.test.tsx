@@ -28,7 +28,32 @@ const stopImpactText = (situation: Situation, id: InstanceId): string =>
     .exec(instancePage(sampleStore(situation), id))?.[1]
     ?.replace(/\s+/gu, ' ') ?? '';
 
+it('a node is not shown as healthy since before its last boot', () => {
+  const store = sampleStore('healthy');
+  const snapshot = store.getState().facts.units.get('node02');
+  if (snapshot === undefined) throw new Error('the sample has no snapshot');
+  const rebooted = { ...snapshot, atMs: NOW_MS, monotonicMs: 20_000 };
+  store.dispatch({
+    kind: 'observed',
+    observations: [{ kind: 'units', node: 'node02', snapshot: rebooted }],
+    nowMs: NOW_MS,
+  });
+  expect(textOf(<SubjectPage id="node:node02" />, store.getState())).toMatch(/since +14:02:11, for 20 s/u);
+});
+
 describe('the page of an instance', () => {
+  it('a check whose failure is not yet confirmed does not have the mark of a passing one', () => {
+    const store = sampleStore('healthy');
+    const result = failedProbeResult(NOW_MS + 1000, 'status', '500 Internal Server Error');
+    const observations = [{ kind: 'probe', check: 'iam@node02#health', result }] as const;
+    store.dispatch({ kind: 'observed', observations, nowMs: NOW_MS + 1000 });
+    expect(instancePage(store, 'iam@node02')).toMatch(/\? health .*500 Internal Server Error/su);
+  });
+
+  it('the page of a unit that is down begins with the unit, and not with the checks that fail because of it', () => {
+    expect(instancePage(sampleStore('quorum-lost'), 'chainfire@node02')).toMatch(/\n Unit\n.*\n Check\n/su);
+  });
+
   it('the page of a recovered instance shows the first and the last error of the past failure', () => {
     const store = sampleStore('healthy');
     const { topology, inventory } = store.getState();

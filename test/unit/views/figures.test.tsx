@@ -39,7 +39,7 @@ const storeWithUsage = (situation: Situation, hasMemory = true) => {
 
 describe('the resource columns of services', () => {
   it.each([
-    [80, 24],
+    [100, 24],
     [120, 40],
   ])(
     'the CPU and memory columns of a service show the sum over all instances, and are blank without data (%i columns)',
@@ -48,14 +48,14 @@ describe('the resource columns of services', () => {
       expect(text).toMatch(/STATE +\w*01 +\w*02 +\w*03 +CPU +MEMORY/u);
       expect(text).toMatch(/iam .* 0\.9 % +980 MiB/u);
       expect(text).toMatch(
-        columns === 80 ? /k8shost +● ok(?: +●){3}\n/u : /k8shost +● ok(?: +●){3} +<1 min/u,
+        columns === 100 ? /k8shost .*● ok(?: +●){3}\n/u : /k8shost .*● ok(?: +●){3} +<1 min/u,
       );
     },
   );
 
   it('the CPU and memory columns of a service remain visible next to the failure reasons in an outage', () => {
-    const { text, press } = mount(storeWithUsage('quorum-lost'));
-    expect(text()).toMatch(/iam +⊘ blocked +by flaredb .* 980 MiB/u);
+    const { text, press } = mount(storeWithUsage('quorum-lost'), 100, 24);
+    expect(text()).toMatch(/iam +flaredb +⊘ blocked +by flaredb .* 980 MiB/u);
     expect(press('O')).toMatch(/▾MEMORY.*\n❯ +iam@node02 .* 900 MiB/u);
   });
 

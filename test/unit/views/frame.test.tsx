@@ -11,7 +11,7 @@ describe('the tabs', () => {
     (situation) => {
       const screen = mount(sampleStore(situation), 74);
       const tabs = '─ 1 tree  2 nodes  3 units  4 events  5 boot ─';
-      expect(tabLineOf(screen.text()).replace(/─+$/u, '─')).toBe(tabs);
+      expect(tabLineOf(screen.text()).replace(/─+(?: ▼ needs \w+ ─)?$/u, '─')).toBe(tabs);
       expect(tabLineOf(screen.press('/', 'chainfire on node02 and more'))).toContain(
         `${tabs} filter chainfire`,
       );

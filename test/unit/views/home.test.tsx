@@ -30,6 +30,95 @@ const poll = (store: AppStore, failingService?: string, latencyMs = 5): void => 
   }
 };
 
+describe('a new outage', () => {
+  /** A healthy cluster on which the operator has pressed `keys`, and has then left the keyboard alone. */
+  const leftAfter = (...keys: readonly string[]) => {
+    const store = sampleStore('healthy');
+    const screen = mount(store, 120, 40);
+    screen.press(...keys);
+    poll(store);
+    return { store, screen };
+  };
+
+  it('moves the cursor to its cause, although the operator has moved it earlier', () => {
+    const { store, screen } = leftAfter('j');
+    expect(cursorRow(screen.text())).toContain('▸ flaredb');
+    poll(store, 'fiberlb');
+    expect(cursorRow(screen.text())).toContain('▸ fiberlb');
+  });
+
+  it('leaves the cursor alone if the operator has just pressed a key, and then names the key that goes there', () => {
+    const store = sampleStore('healthy');
+    const screen = mount(store, 120, 40);
+    screen.press('j');
+    poll(store, 'fiberlb');
+    expect(cursorRow(screen.text())).toContain('▸ flaredb');
+    expect(screen.text()).toMatch(/next +read the log of fiberlb on node02 +n goes there/u);
+    expect(screen.press('n')).toMatch(/next +read the log of fiberlb on node02 +L logs/u);
+  });
+
+  it('leaves the cursor alone while the palette is open', () => {
+    const { store, screen } = leftAfter('j', ':');
+    poll(store, 'fiberlb');
+    expect(cursorRow(screen.text())).toContain('▸ flaredb');
+  });
+
+  it('clears a filter of the tree that would hide it, but not one that is being typed', () => {
+    const stale = leftAfter('/', 'iam', '\r');
+    poll(stale.store, 'fiberlb');
+    expect(cursorRow(stale.screen.text())).toContain('▸ fiberlb');
+    const typed = leftAfter('/', 'iam');
+    poll(typed.store, 'fiberlb');
+    expect(typed.store.getState().ui.filter).toEqual({ text: 'iam', editing: true });
+  });
+
+  it('clears the filter of the tree while another view is on the screen', () => {
+    const { store, screen } = leftAfter('/', 'iam', '\r', '4');
+    poll(store, 'fiberlb');
+    expect(cursorRow(screen.press('1'))).toContain('▸ fiberlb');
+  });
+});
+
+it('a filter stays in the view in which it was typed', () => {
+  const screen = mount(sampleStore('quorum-lost'));
+  expect(screen.press('4', '/', 'nothing', '\r', '1')).toContain('▸ chainfire');
+  expect(screen.press('4')).toContain('filter nothing');
+});
+
+describe('who needs whom', () => {
+  const markedServices = (frame: string): readonly string[] =>
+    [...frame.matchAll(/^([▲▼]).*▸ (\w+)/gmu)].map(([, mark, name]) => `${mark} ${name}`);
+
+  it('each row names what its service needs, and counts the names that do not fit', () => {
+    expect(mount(sampleStore('healthy'), 120, 40).text()).toMatch(
+      /▸ iam +flaredb +● ok[\s\S]*▸ k8shost +wants chainfire, novanet +● ok/u,
+    );
+    expect(mount(sampleStore('healthy')).text()).toMatch(/▸ k8shost +wants chainfire \+1 +● ok/u);
+  });
+
+  it('marks show what the selected service needs and what needs it, directly or not, but not what only wants it', () => {
+    const screen = mount(sampleStore('healthy'), 120, 40);
+    expect(markedServices(screen.text())).toEqual(['▼ flaredb', '▼ iam']);
+    const onFlaredb = screen.press('j');
+    expect(markedServices(onFlaredb)).toEqual(['▲ chainfire', '▼ iam']);
+    expect(onFlaredb).toContain('▲ needed by flaredb  ▼ needs flaredb');
+  });
+
+  it('d draws the tree by dependency, and by level again', () => {
+    const screen = mount(sampleStore('healthy'));
+    expect(screen.press('d')).toMatch(/└━▸ iam/u);
+    expect(screen.press('d')).toContain('Level 2');
+  });
+
+  it.each([
+    ['deps', 'by dependency (deps)'],
+    ['cert', 'blind spots (certificates)'],
+    ['top', 'units (top)'],
+  ])('the palette finds a command by the word "%s"', (word, entry) => {
+    expect(mount(sampleStore('healthy')).press(':', word).replaceAll(/[[\]]/gu, '')).toContain(`❯${entry}`);
+  });
+});
+
 describe('the cursor', () => {
   it('when a service fails, the cursor moves to that service, whose details appear below the tree', () => {
     const store = sampleStore('healthy');
@@ -62,7 +151,7 @@ describe('the cursor', () => {
     poll(store, 'fiberlb');
     screen.press('\r', 'q');
     poll(store);
-    expect(cursorRow(screen.text())).toMatch(/fiberlb +● ok/u);
+    expect(cursorRow(screen.text())).toMatch(/fiberlb .*● ok/u);
   });
 
   it('when the selected unreachable node recovers, the cursor stays on that node', () => {
@@ -92,7 +181,7 @@ describe('a dependency level in the tree', () => {
     const screen = mount(createStoreFrom({ ...state, topology, cluster }));
     const text = screen.text();
     expect(text).toMatch(
-      /LEVEL SERVICE .*\n❯1 ┬─▸ chainfire .*\n {3}└─▸ flaredb .*\n 2 ──▸ iam .*\n 3 ┬─▸ plasmavmc /u,
+      /LEVEL SERVICE .*\n❯1 ┬─▸ chainfire .*\n▼ {2}└─▸ flaredb .*\n▼2 ──▸ iam .*\n 3 ┬─▸ plasmavmc /u,
     );
     expect(text).not.toContain('Level');
     expect(screen.press(':', ...'level 2', '\r')).toMatch(/Level 2 +● ok.*Services\s+● iam/su);
@@ -111,7 +200,7 @@ describe('a dependency level in the tree', () => {
 describe('a healthy cluster', () => {
   it('the tree of a healthy cluster shows the counts that services report, such as VMs and volumes', () => {
     expect(mount(sampleStore('healthy')).text()).toMatch(
-      /plasmavmc +● ok {2}42 VMs[\s\S]*● ok {2}15 volumes/u,
+      /plasmavmc .*● ok {2}42 VMs[\s\S]*● ok {2}15 volumes/u,
     );
   });
 

@@ -21,8 +21,8 @@ it('shows the whole text of a long step without truncating it', () => {
     nowMs: NOW_MS,
   });
   const stepText = 'check its access to /var/lib/chainfire/lock: chainfire on node02';
-  expect(textOf(<NextSteps />, store.getState(), { rows: 3 }).split('\n')).toContainEqual(
-    expect.stringContaining(`${NEXT_LABEL}    ${stepText}`),
+  expect(textOf(<NextSteps />, store.getState(), { rows: 3 }).replaceAll(/\s+/gu, ' ')).toContain(
+    `${NEXT_LABEL} ${stepText} L logs F fix`,
   );
 });
 

@@ -84,10 +84,10 @@ describe('the rows between the cause and the users', () => {
   it('are not ok, and none is as loud as the cause, while the evaluated states stay as they are', () => {
     const cluster = slowDatabase;
     const text = screenOf(cluster).text();
-    expect(text).toMatch(/▸ database +✖ degraded throttled/u);
-    expect(text).toMatch(/▸ pooler +◐ degraded waits for database/u);
-    expect(text).toMatch(/▸ app +◐ degraded waits for pooler/u);
-    expect(text).toMatch(/▸ web +⊘ blocked/u);
+    expect(text).toMatch(/▸ database .*✖ faulty: throttled/u);
+    expect(text).toMatch(/▸ pooler .*◐ degraded: waits for database/u);
+    expect(text).toMatch(/▸ app .*◐ degraded: waits for pooler/u);
+    expect(text).toMatch(/▸ web .*⊘ blocked/u);
     expect(cluster.services.get('app')?.verdict).toBe('ok');
   });
 
@@ -107,8 +107,8 @@ describe('the rows between the cause and the users', () => {
   it('include the proxy that passes failures on, whose share the header has', () => {
     const text = screenOf(evaluateSiteWith(failingTraffic())).text();
     expect(text).toContain('100 % of requests fail');
-    expect(text).toMatch(/▸ proxy +◐ degraded request errors .* 100 %/u);
-    expect(text).toMatch(/▸ web +◐ degraded request errors .* 74 %/u);
+    expect(text).toMatch(/▸ proxy .*◐ degraded: request errors .* 100 %/u);
+    expect(text).toMatch(/▸ web .*◐ degraded: request errors .* 74 %/u);
   });
 });
 
@@ -124,7 +124,7 @@ describe('a cause that is only degraded', () => {
     [120, 40],
   ])('has the mark of the outage, and its sentence stands once on a screen of %ix%i', (columns, rows) => {
     const text = screenOf(cluster, columns, rows).text();
-    expect(text).toMatch(/▸ app +✖ degraded throttled/u);
+    expect(text).toMatch(/▸ app .*✖ faulty: throttled/u);
     expect(text.split(reason)).toHaveLength(2);
     expect(text).not.toMatch(/^ {3}cause/mu);
   });
@@ -297,13 +297,11 @@ it('the tab "details" has the same place whether or not it is open by default', 
   expect(mount(store, 120, 40).text()).toContain(' details [log]');
 });
 
-it('the nodes view names every service in full at 120 columns', () => {
+it('the nodes view has a different heading for each service on one line, even at 80 columns', () => {
   const store = sampleStore('healthy');
   press(store, ['2']);
-  const headings = mount(store, 120, 40).text().split('\n').slice(3, 5).join(' ').split(/ +/u);
-  expect(headings).toEqual(
-    expect.arrayContaining(store.getState().topology.services.map(({ name }) => name)),
-  );
+  expect(mount(store, 80, 24).text()).toMatch(/ NODE .* cha flr iam pla nov fls fib lig k8s\n/u);
+  expect(mount(store, 200, 40).text()).toMatch(/ NODE .* chainfire +flaredb .* lightningstor +k8shost\n/u);
 });
 
 it('a curve has a time axis, and loses its colour while its value is bad', () => {

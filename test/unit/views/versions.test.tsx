@@ -32,7 +32,7 @@ const afterUpgrade = (outdated: { bootId?: string; invocation?: string } = {}) =
 
 it('after an upgrade, filtering by "restart" and pressing Space marks only the instance that needs a restart', () => {
   const { store, screen } = afterUpgrade();
-  expect(screen.text()).toMatch(/fiberlb +● needs a restart .* mixed/u);
+  expect(screen.text()).toMatch(/fiberlb .*● ok, needs a restart .* mixed/u);
   expect(screen.press('/', ...'restart', '\r', ' ')).toMatch(/node02 +● ok +needs a restart .* 1\.4\.1/u);
   expect([...store.getState().ui.marks]).toEqual(['fiberlb@node02']);
 });

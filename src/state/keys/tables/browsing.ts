@@ -27,6 +27,7 @@ import { commandWithTarget, type KeyRow, LIST_VIEWS } from '../binding.ts';
 const UNIT_FILE = {
   command: 'unit-file',
   title: 'unit file',
+  synonyms: ['cat'],
   help: 'Show the unit file of the selected service, with its drop-ins. On the row of a service: whether it is the same on all nodes.',
   ...commandWithTarget(remotePageSubject, (state, place) =>
     showRemotePage(state, { kind: 'unit-file', ...place }),
@@ -111,7 +112,8 @@ export const BROWSING_KEYS = [
     command: 'blind-spots',
     scopes: ['view'],
     title: 'blind spots',
-    help: 'List what plasmatop cannot see, with the remedies, and also all notes and the evidence of health.',
+    synonyms: ['certificates', 'tls', 'evidence'],
+    help: 'List what plasmatop cannot see, with the remedies, and also all notes, the evidence of health and the certificate that expires next.',
     footer: (state) =>
       state.ui.stack.length === 1 && hasQuietHeader(state) && blindSpotListOf(state).length > 0,
     run: (state) => showView(state, 'blind-spots'),
@@ -200,13 +202,14 @@ export const BROWSING_KEYS = [
     run: sortByNext,
   },
   {
-    chords: [],
+    chords: ['d'],
     command: 'tree-mode',
     scopes: ['tree'],
-    title: 'group by dependency',
-    help: 'Group the tree by levels, or by systemd dependencies.',
+    title: 'by dependency',
+    help: 'Draw each service below the one that it needs, or group the services by level again.',
+    synonyms: ['deps', 'dependencies', 'list-dependencies', 'group'],
     when: (state) => !isOneHost(state),
-    titleNow: ({ ui }) => ui.treeMode === 'dependencies' && 'group by level',
+    titleNow: ({ ui }) => ui.treeMode === 'dependencies' && 'by level',
     run: (state) =>
       withUi(resetSort(state), { treeMode: state.ui.treeMode === 'levels' ? 'dependencies' : 'levels' }),
   },
@@ -238,6 +241,7 @@ export const BROWSING_KEYS = [
     command: 'differences',
     scopes: ['tree', 'nodes', 'units', 'detail'],
     title: 'diff',
+    synonyms: ['compare'],
     help: 'Compare the nodes of the selected service: unit file, configuration, program and kernel. Shows the lines that differ.',
     when: (state) => !isOneHost(state),
     ...commandWithTarget(remotePageSubject, (state, place) =>

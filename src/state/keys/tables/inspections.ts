@@ -28,6 +28,7 @@ export const INSPECTION_KEYS = [
     command: 'disk-usage',
     scopes: [...LIST_VIEWS, 'detail'],
     title: 'disk usage',
+    synonyms: ['df', 'du'],
     help: 'Show the file systems and the largest folders of the marked nodes, or of those of the selected row. Needs root.',
     ...commandWithTarget(diskUsageRequest, showRemotePage),
   },

@@ -89,7 +89,7 @@ it('advises a Galera bootstrap after an orderly stop, and the fix starts the oth
 it('advises a Galera bootstrap after a crash, while two members hang in their start and one has failed', async () => {
   await formGalera();
   const screen = await operatorWithoutConfig().open();
-  await screen.until(/▸ mariadb +● ok/u);
+  await screen.until(/▸ mariadb .*● ok/u);
   // node03 loses the record of its last view, so it gives up, while the others wait for it.
   await onAllHosts('pkill -STOP -x mariadbd');
   await sh('node03', 'rm /var/lib/mysql/gvwstate.dat');

@@ -29,10 +29,10 @@ it('reboots the three members of etcd in turn, each after the one before it is b
   const operator = operatorWithoutConfig();
   const bootIdsBefore = await bootIds();
   const screen = await operator.open();
-  await screen.until(/▸ etcd +● ok, leader/);
+  await screen.until(/▸ etcd .*● ok, leader/);
 
   await untilConnected(screen);
-  await screen.press(...paletteKeys('reboot all'));
+  await screen.press(...paletteKeys('etcd'), ...paletteKeys('reboot 3 nodes'));
   // The only Redis runs on node03. Apart from that, the idle hosts have nothing to warn of.
   const confirmation = unwrapText(
     await screen.until(
@@ -63,14 +63,14 @@ it('reboots the three members of etcd in turn, each after the one before it is b
 
 it('the reboot confirmation warns of each service that may not start again', async () => {
   const screen = await operatorWithoutConfig().open(180, 70);
-  await screen.until(/▸ etcd +● ok, leader/);
+  await screen.until(/▸ etcd .*● ok, leader/);
   await untilConnected(screen);
   await sh('node03', 'echo no-such-setting 1 >>/etc/redis/redis-cart.conf');
   for (const node of ['node01', 'node02'] as const)
     await sh(node, 'echo no-such-setting >>/etc/haproxy/haproxy.cfg; systemctl disable nginx');
   await sh('node01', 'systemctl disable etcd; systemctl enable --runtime etcd');
 
-  await screen.press(...paletteKeys('reboot all'));
+  await screen.press(...paletteKeys('etcd'), ...paletteKeys('reboot 3 nodes'));
   const warnings = [
     /haproxy\.cfg is newer than the running process/u,
     /redis\S* on node03 would start with changed files/u,

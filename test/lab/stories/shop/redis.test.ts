@@ -11,7 +11,7 @@ import {
 } from '../../hosts.ts';
 
 const UNIT = 'redis-server@cart';
-const REDIS_OK = /▸ redis-server +● ok/u;
+const REDIS_OK = /▸ redis-server .*● ok/u;
 const untilRedisIsOk = (operator: OperatorHost) =>
   expect.poll(async () => (await operator.run('status')).stdout).toMatch(/^redis-server +ok/mu);
 const redis = (node: Node, ...args: readonly string[]) => onHost(node, 'redis-cli', '-p', '6390', ...args);

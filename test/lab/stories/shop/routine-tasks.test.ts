@@ -20,7 +20,7 @@ it('an operator can do routine tasks in one console: inspect units, reload nginx
   await onHost('node02', 'systemd-run', '--unit=hog', 'python3', '-c', MEMORY_HOG);
   const operator = operatorWithoutConfig();
   const screen = await operator.open(120, 40);
-  const healthyTree = pattern`${healthyPattern({ nodes: 3 })}[\s\S]*▸ nginx +● ok`;
+  const healthyTree = pattern`${healthyPattern({ nodes: 3 })}[\s\S]*▸ nginx .*● ok`;
   await screen.until(healthyTree);
   const pressFromTree = async (...keys: readonly string[]): Promise<void> => {
     await screen.press('1');

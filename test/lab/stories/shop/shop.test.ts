@@ -89,7 +89,7 @@ describe('the console on a cluster without a topology file', () => {
     const operator = operatorWithoutConfig();
     const session = await operator.open();
     await session.until(showsDependencyOrder);
-    await session.until(/▸ etcd +● ok, leader node0[123]/);
+    await session.until(/▸ etcd .*● ok, leader node0[123]/);
     await session.until(healthyHeadline);
     expect(operator.audit()).toEqual([]);
   });
@@ -168,7 +168,7 @@ describe('the console on a cluster without a topology file', () => {
     await session.until((text) => healthyHeadline.test(text) && showsDependencyOrder(text));
     const unit = '[Service]\\nExecStart=/usr/bin/python3 -m http.server 9777\\n';
     await sh('node02', `printf '${unit}' >${file}; systemctl start late-pages`);
-    await session.until(/▸ late-pages +● ok/);
+    await session.until(/▸ late-pages .*● ok/);
     await onHost('node02', 'systemctl', 'stop', 'late-pages');
     await session.until(/late-pages is down/);
   });
@@ -265,7 +265,7 @@ describe('the console on a cluster without a topology file', () => {
   it('a failed backup is shown with its error and can be rerun with the r key, and a stopped backup timer is reported', async () => {
     const dump = '/var/lib/postgresql/shop.sql';
     const session = await operatorWithoutConfig().open();
-    await session.until((text) => healthyHeadline.test(text) && /▸ shop-backup +● ok/.test(text));
+    await session.until((text) => healthyHeadline.test(text) && /▸ shop-backup .*● ok/.test(text));
     await sh('node03', `rm -f ${dump}; mkdir ${dump}; systemctl start shop-backup || true`);
     await session.until(
       pattern`${downOn('shop-backup', 'node03', failedWithExit(1))}[\s\S]*could not open output file`,
@@ -324,7 +324,7 @@ describe('the console on a cluster without a topology file', () => {
     await session.until((text) => healthyHeadline.test(text) && showsDependencyOrder(text));
     await reload('s/port 8008/port 8009/');
     await session.until(/HAProxy fails on both nodes: no server for postgresql.*haproxy\.cfg changed/su);
-    expect(session.text()).toMatch(/▸ patroni +● ok, primary/);
+    expect(session.text()).toMatch(/▸ patroni .*● ok, primary/);
     await reload('s/port 8009/port 8008/');
     await session.until(healthyHeadline);
   });

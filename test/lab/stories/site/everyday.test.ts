@@ -22,8 +22,9 @@ it("an operator can do daily tasks in one console: find a busy process, run a ti
   await pressAndConfirm(session, 'backup', 'Run backup on node01 now');
   await session.until(/backup@node01 +done in/u);
   await sh('node01', 'test -e /run/backup-done');
+  await session.until(/backup\.timer +ok, next /u);
   await session.press('esc', '1', '/', 'backup', 'enter', 'g', 'enter');
-  await session.until(/Nodes.*started by +backup\.timer.*next /su);
+  await session.until(/Nodes.*started by +backup\.timer.*next .*last run +ended .* with exit 0/su);
   await session.press('esc');
 
   await sh(
@@ -38,12 +39,12 @@ it('shows versions, and finds what needs a restart, a reload or a reboot after a
   for (const node of ['node01', 'node02'] as const) await sh(node, 'touch /usr/sbin/php-fpm8.2');
   await sh('node02', 'echo >>/etc/nginx/nginx.conf && touch /run/reboot-required');
   const session = await operatorWithoutConfig().open(140, 50);
-  await session.until(/postgresql +● ok, primary node03 .* 15\.\d+/u);
-  await session.until(/nginx +● needs a restart .* 1\.22\.1/u);
+  await session.until(/postgresql .*● ok, primary node03 .* 15\.\d+/u);
+  await session.until(/nginx .*● ok, needs a restart .* 1\.22\.1/u);
   await session.until(/A reboot is needed on node02/u);
 
   await sh('node02', 'systemctl reload nginx');
-  await session.until(/nginx +● ok/u);
+  await session.until(/▸ nginx .*● ok(?!, needs)/u);
   await session.press('/', 'restart', 'enter');
   await session.press('r');
   // No instance has started with the new program yet, so the restart needs the name.

@@ -146,14 +146,17 @@ describe('a failed boot entry', () => {
     ),
   };
 
-  test('a failed boot step is shown as failed while systemd waits to retry, and a dependent step is shown as not started', () => {
+  test('a failed boot step is shown as failed while systemd waits to retry, and a step that requires it waits', () => {
     const progress = progressOf(finishedBoot);
     expect(progress.phase).toBe('unfinished');
     expect(entryOf(progress, 'chainfire-cluster-join')).toMatchObject({
       state: 'failed',
       message: 'exit 1, next try in 7 s',
     });
-    expect(entryOf(progress, 'flaredb-cluster-join')).toMatchObject({ state: 'not-started' });
+    expect(entryOf(progress, 'flaredb-cluster-join')).toMatchObject({
+      state: 'waiting',
+      message: 'waits for chainfire-cluster-join',
+    });
     expect(entryOf(progress, 'ready')).toMatchObject({
       state: 'waiting',
       message: 'waits for chainfire-cluster-join: exit 1, next try in 7 s',
@@ -316,7 +319,7 @@ describe('a finished boot', () => {
     expect(progress.nodes[0]?.elapsedMs).toBeGreaterThan(48 * HOUR);
   });
 
-  test('units that an operator stopped after the boot are shown as not started', () => {
+  test('services that an operator stopped after the boot are shown as not started, and their steps wait for them', () => {
     const stopped = {
       monotonicMs: 1_000_000,
       systemState: 'running',
@@ -325,12 +328,10 @@ describe('a finished boot', () => {
     const progress = progressOf(stopped);
     expect(statesOf(progress).filter((line) => line.endsWith('not-started'))).toEqual([
       'chainfire not-started',
-      'chainfire-cluster-join not-started',
       'flaredb not-started',
-      'flaredb-cluster-join not-started',
       'iam not-started',
-      'iam-initial-setup not-started',
     ]);
+    expect(entryOf(progress, 'chainfire-cluster-join').message).toBe('waits for chainfire');
     expect(entryOf(progress, 'k8shost').state).toBe('done');
   });
 

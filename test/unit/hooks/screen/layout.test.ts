@@ -39,19 +39,24 @@ describe('treeColumns', () => {
   const treeShapes = fc.record({
     nodes: fc.constantFrom(1, 2, 3, 5, 10, 11, 200).map(nodeNames),
     nameColumns: fc.integer({ min: 6, max: 70 }),
+    needsColumns: fc.integer({ min: 0, max: 60 }),
     hasLevelNumbers: fc.boolean(),
     hasVersions: fc.boolean(),
     measured: fc.subarray([...FIGURES]).map((names) => new Set(names)),
   });
   /** Returns the width of every possible column in a terminal of this width. A hidden column has width 0. */
   const widthsAt = (shape: TreeShape, width: number): readonly number[] => {
-    const { level, name, state, cells, exceptions, version, figures, curved } = treeColumns(shape, width);
+    const { level, name, needs, state, cells, exceptions, version, figures, curved } = treeColumns(
+      shape,
+      width,
+    );
     const figureWidths = FIGURES.map((one) => (figures.includes(one) ? UNIT_COLUMNS[one].width : 0));
     const cellsWidth = cells ? shape.nodes.length * (cells.width + 1) : 0;
     return [
       level,
       name,
       state,
+      needs,
       cellsWidth,
       exceptions,
       version,
@@ -74,7 +79,14 @@ describe('treeColumns', () => {
   it('labels node columns with full names, with their suffixes if space is short, and not at all for 20 nodes', () => {
     const labelsOf = (nodes: readonly string[]) =>
       treeColumns(
-        { nodes, nameColumns: 15, hasLevelNumbers: false, hasVersions: false, measured: new Set() },
+        {
+          nodes,
+          nameColumns: 15,
+          needsColumns: 0,
+          hasLevelNumbers: false,
+          hasVersions: false,
+          measured: new Set(),
+        },
         80,
       ).cells?.labels;
     expect(labelsOf(nodeNames(3))).toEqual(['node01', 'node02', 'node03']);

@@ -117,16 +117,16 @@ describe('the PlasmaCloud topology', () => {
   it('the PlasmaCloud topology forms a single dependency tree with chainfire at the root', () => {
     const draw = (nodes: readonly DependencyNode[], indent = ''): string[] =>
       nodes.flatMap((node) => [
-        `${indent}${node.service}${node.edge === undefined ? '' : ` (${node.edge})`}${node.otherDependencies.map((other) => ` +${other.service}`).join('')}`,
+        `${indent}${node.service}${node.edge === undefined ? '' : ` (${node.edge})`}`,
         ...draw(node.children, `${indent}  `),
       ]);
     expect(draw(dependencyForest(plasmacloud))).toEqual([
       'chainfire',
       '  flaredb (requires)',
       '    iam (requires)',
-      '      plasmavmc (wants) +chainfire',
+      '      plasmavmc (wants)',
       '  novanet (wants)',
-      '    k8shost (wants) +chainfire',
+      '    k8shost (wants)',
       '  flashdns (wants)',
       '  fiberlb (wants)',
       '  lightningstor (wants)',
@@ -196,12 +196,8 @@ describe('any topology', () => {
           topology.services.map(({ name }) => name).toSorted(),
         );
         for (const { node, parent } of treeNodes) {
-          const parentEdge = parent === undefined ? [] : [{ service: parent, by: node.edge }];
-          const byName = (a: { service: string }, b: { service: string }) =>
-            a.service.localeCompare(b.service);
-          expect([...parentEdge, ...node.otherDependencies].toSorted(byName)).toEqual(
-            dependenciesOf(topology, node.service).toSorted(byName),
-          );
+          if (parent !== undefined)
+            expect(dependenciesOf(topology, node.service)).toContainEqual({ service: parent, by: node.edge });
         }
       }),
     );
@@ -215,9 +211,10 @@ describe('any topology', () => {
           treeNodes.find(({ node }) => node.service === name)?.depth ?? -1;
         for (const { node, parent, depth } of treeNodes) {
           if (parent === undefined) expect(dependenciesOf(topology, node.service)).toEqual([]);
-          const rivals = node.otherDependencies.filter((other) => other.by === node.edge);
+          const dependencies = dependenciesOf(topology, node.service);
+          const rivals = dependencies.filter((other) => other.by === node.edge);
           for (const rival of rivals) expect(depthOf(rival.service)).toBeLessThanOrEqual(depth - 1);
-          if (node.edge === 'wants') expect(node.otherDependencies.some(isHardDependency)).toBe(false);
+          if (node.edge === 'wants') expect(dependencies.some(isHardDependency)).toBe(false);
         }
       }),
     );

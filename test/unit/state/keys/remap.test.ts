@@ -18,6 +18,8 @@ const keyMap = (entries: Readonly<Record<string, readonly string[]>>) => new Map
 const validationErrors = (entries: Readonly<Record<string, readonly string[]>>): readonly string[] =>
   keyFaults(BINDINGS, keyMap(entries)).map(({ command, message }) => `${command}: ${message}`);
 
+const DOES_NOTHING = { kind: 'refused', reason: expect.stringContaining('does nothing') };
+
 describe('a command with a configured key', () => {
   it('a remapped command responds to the configured key instead of its default key in every view', () => {
     const store = sampleStore('healthy', { keys: keyMap({ act: ['Z', 'ctrl-r'] }) });
@@ -28,8 +30,8 @@ describe('a command with a configured key', () => {
     expect(planInDialog(store).verb).toBe('restart');
     press(store, ['esc']);
     press(store, ['2']);
-    expect(resolve(store.getState(), 'Z')).not.toEqual({ kind: 'none' });
-    expect(resolve(store.getState(), 'r')).toEqual({ kind: 'none' });
+    expect(resolve(store.getState(), 'Z')).not.toMatchObject(DOES_NOTHING);
+    expect(resolve(store.getState(), 'r')).toMatchObject(DOES_NOTHING);
   });
 
   it('a placeholder such as {restart} in a text is replaced with the configured key of that command', () => {
@@ -53,7 +55,7 @@ describe('a command with a configured key', () => {
 
   it('a command without a key is hinted by its palette name, such as ":logs", unless the palette has no key either', () => {
     const state = sampleStore('healthy', { keys: keyMap({ logs: [] }) }).getState();
-    expect(resolve(state, 'L')).toEqual({ kind: 'none' });
+    expect(resolve(state, 'L')).toMatchObject(DOES_NOTHING);
     expect(keyLabel(state, 'logs')).toBe(':logs');
     expect(keyLabel({ mode: { ...state.mode, keys: keyMap({ palette: [] }) } }, 'stop')).toBeUndefined();
   });

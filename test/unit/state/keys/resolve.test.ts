@@ -18,13 +18,23 @@ const hasRunPlan = (effects: readonly Effect[]): boolean =>
   effects.some((effect) => effect.kind === 'run-plan');
 
 describe('resolve', () => {
-  it('the l key unfolds a row in the tree and nodes views, and does nothing in the events view', () => {
+  it('the l key unfolds a row in the tree and nodes views, and is refused in the events view', () => {
     const store = sampleStore('healthy');
     expect(resolve(store.getState(), 'l')).toEqual({ kind: 'command', command: 'unfold' });
     press(store, ['2']);
     expect(resolve(store.getState(), 'l')).toEqual({ kind: 'command', command: 'unfold' });
     press(store, ['4']);
-    expect(resolve(store.getState(), 'l')).toEqual({ kind: 'none' });
+    expect(resolve(store.getState(), 'l')).toMatchObject({ reason: 'The key l does not work in this view.' });
+  });
+
+  it.each([
+    ['x', 'x'],
+    ['f1', 'F1'],
+  ])('the unknown key %s gets an answer that names the help and the palette', (chord, label) => {
+    expect(resolve(sampleStore('healthy').getState(), chord)).toMatchObject({
+      kind: 'refused',
+      reason: `The key ${label} does nothing. ? lists the keys, and : finds a command.`,
+    });
   });
 
   it('a command that does not apply to the selected row is refused with a reason', () => {

@@ -53,11 +53,7 @@ const treeLines = (rows: readonly TreeRow[]): string[] =>
     const guides = { first: '┬─', only: '──', tee: '├─', corner: '└─', line: '│ ', blank: '  ' };
     const name = row.id.replace(/^[a-z]+:/u, '');
     const edge = row.kind === 'service' && row.edge !== undefined ? ` (${row.edge})` : '';
-    const also =
-      row.kind === 'service' && row.also.length > 0
-        ? ` also ${row.also.map((other) => other.service).join(', ')}`
-        : '';
-    return `${row.prefix.map((guide) => guides[guide]).join('')}${name}${edge}${also}`;
+    return `${row.prefix.map((guide) => guides[guide]).join('')}${name}${edge}`;
   });
 
 describe('the tree by levels', () => {
@@ -117,9 +113,9 @@ describe('the tree by dependencies', () => {
       'chainfire',
       '├─flaredb (requires)',
       '│ └─iam (requires)',
-      '│   └─plasmavmc (wants) also chainfire',
+      '│   └─plasmavmc (wants)',
       '├─novanet (wants)',
-      '│ └─k8shost (wants) also chainfire',
+      '│ └─k8shost (wants)',
       '├─flashdns (wants)',
       '├─fiberlb (wants)',
       '└─lightningstor (wants)',
@@ -136,9 +132,9 @@ describe('the tree by dependencies', () => {
       '│   │ iam@node01',
       '│   │ iam@node02',
       '│   │ iam@node03',
-      '│   └─plasmavmc (wants) also chainfire',
+      '│   └─plasmavmc (wants)',
       '├─novanet (wants)',
-      '│ └─k8shost (wants) also chainfire',
+      '│ └─k8shost (wants)',
       '│     k8shost@node01',
       '│     k8shost@node02',
     ]);
