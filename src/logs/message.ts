@@ -32,7 +32,7 @@ const SINGLE_FIELDS = [
   // The time of PHP-FPM, and that of HAProxy after its client.
   String.raw`(?:\S{1,50}:\d{1,5} )?\[\d\d[-/][a-z]{3}[-/]\d{4}[ :]${CLOCK}\]`,
   // Apache's client and its wrapping of PHP's errors, and the module of Ceph with its folder.
-  String.raw`\[client \S{1,60}\]|AH01071: Got error '|[a-z]{1,20}\(\/[\w/.-]{1,100}\)(?= \S+ \S)`,
+  String.raw`\[client \S{1,60}\]|AH01071: Got error '|[a-z]{1,20}\((?:0x[\da-f]{6,16} )?\/[\w/.-]{1,100}\)(?= \S+ \S)`,
   // The address of a connection in memory. That of a client is followed by the client, who changes with each line.
   String.raw`C-0x[\da-f]{6,16}: \S{1,200}@\S{1,100}(?= )|(?:[a-z]-)?0x[\da-f]{6,16}:`,
   // The tag of a process or a session: "lmtp(alice)<98>:".

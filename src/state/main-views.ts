@@ -10,7 +10,7 @@ export const MAIN_VIEW_SPECS = {
   },
   units: {
     title: 'units',
-    synonyms: ['top', 'timers', 'list-units', 'failed'],
+    synonyms: ['top', 'timers', 'list-units'],
     help: 'Open the units: all units and timers of all nodes, watched or not, the failed ones first.',
   },
   events: {

@@ -64,8 +64,17 @@ const selectBrokenNode = (state: AppState, currentId: string | undefined): AppSt
   return selectIfFound(state, nextJumpTarget(positions, currentId));
 };
 
-const selectTreeProblem: typeof selectIfFound = (state, currentId) =>
-  selectIfFound(state, nextProblem(treeRowsOf(state), currentId, displayedData(headerState(state)).cluster));
+/** If the filter hides every problem, it is cleared. */
+const selectTreeProblem: typeof selectIfFound = (state, currentId) => {
+  const { cluster } = displayedData(headerState(state));
+  const selectIn = (shown: AppState) =>
+    selectIfFound(shown, nextProblem(treeRowsOf(shown), currentId, cluster));
+  const isFiltered = state.ui.filter.text !== '';
+  return (
+    selectIn(state) ??
+    (isFiltered ? selectIn(withUi(state, { filter: { text: '', editing: false } })) : undefined)
+  );
+};
 
 const selectBrokenUnit: typeof selectIfFound = (state, currentId) => {
   const positions = unitRowsOf(state).map(({ id, listed }) => ({ id, verdict: unitVerdict(listed) }));

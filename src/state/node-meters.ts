@@ -26,16 +26,18 @@ export const nodeUptimeMs = (state: AppState, node: NodeName): number | undefine
   return snapshotIfFresh(facts.units.get(node), nowMs)?.monotonicMs;
 };
 
-const hasOwnFault = (state: AppState, { name, reachable, hostFaults }: NodeState): boolean => {
+const hasOwnFault = (state: AppState, { name, hostFaults }: NodeState): boolean => {
   const { causes, warnings } = displayedData(state).cluster;
   const isSubject = [...causes, ...warnings].some((one) => hasSubject(one, { kind: 'node', node: name }));
-  return !reachable || hostFaults.length > 0 || isSubject;
+  return hostFaults.length > 0 || isSubject;
 };
 
 const meterOf = (state: AppState, node: Shown<NodeState>): NodeMeter => {
-  const verdict = hasOwnFault(state, node) ? markOf(node) : 'ok';
-  if (!node.reachable) return { node, verdict };
+  if (!node.reachable) return { node, verdict: markOf(node) };
   const { cpu, memory, disk } = hostFigures(state, node.name);
+  const isMeasured = (memory ?? disk) !== undefined && node.verdict !== 'unknown';
+  const verdictWithoutFault = isMeasured ? 'ok' : 'unknown';
+  const verdict = hasOwnFault(state, node) ? markOf(node) : verdictWithoutFault;
   const host = displayedData(state).facts.hosts.get(node.name)?.now;
   const [fullest] = host && disk !== undefined ? disksOf(host) : [];
   const fullestDisk = fullest && { mount: fullest.mounts[0] ?? '', freeBytes: fullest.freeKib * 1024 };

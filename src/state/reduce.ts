@@ -220,11 +220,16 @@ const apply = (state: AppState, event: AppEvent): StateChange => {
     case 'quiet':
       return afterQuiet(state);
     case 'declined': {
-      const closed = withUi(state, { dialog: undefined, ignored: event.ignored, notice: undefined });
+      const closed = withUi(state, {
+        dialog: undefined,
+        ignored: event.ignored,
+        notice: undefined,
+        lastInputMs: state.nowMs,
+      });
       return event.notice === undefined ? closed : withNotice(closed, event.notice, 'info');
     }
     case 'refused':
-      return withRefusal(cancelBootAutoClose(state), event);
+      return withRefusal(withUi(cancelBootAutoClose(state), { lastInputMs: state.nowMs }), event);
     case 'resized':
       return withUi(state, { bodyRows: event.bodyRows });
     case 'unreadable':

@@ -32,6 +32,7 @@ import { displayedCluster, memoizeByInputs, nextStepId, nextStepsOf, oncePerStat
 import { hostFigures, instanceFiguresOf, sortByFigure } from './figures.ts';
 import { groupNodes, type NodeGroup } from './node-groups.ts';
 import { cursorIndex, parentOf } from './selection.ts';
+import { shownHealthOf, wordOf } from './shown-health.ts';
 import {
   type AppState,
   type DisplayedData,
@@ -102,7 +103,8 @@ const buildTreeRows = (state: AppState): readonly TreeRow[] => {
     cursorId: pinnedRowId(state),
     foldedLevels: foldedLevelsOf(state),
     filter: state.ui.filter.text,
-    extraSearchText: (instance) => (needsRestart(state, instance) ? NEEDS_RESTART : ''),
+    extraSearchText: (instance) =>
+      `${wordOf(shownHealthOf(state).instances.get(instance.id) ?? instance)} ${needsRestart(state, instance) ? NEEDS_RESTART : ''}`,
   });
   if (sort === undefined) return rows;
   const figures = instanceFiguresOf(state);

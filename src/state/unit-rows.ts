@@ -40,7 +40,7 @@ export type UnitRow = UnitOnNode & {
 export const unitVerdict = (listed: UnitOnNode['listed']): Verdict | undefined => {
   if ((listed.verdict ?? 'ok') !== 'ok') return listed.verdict;
   if (hasFailed(listed)) return 'down';
-  if (listed.lastRun === 'failed') return 'degraded';
+  if (!['ok', 'running'].includes(listed.lastRun ?? 'ok')) return 'degraded';
   if (isRunning(listed)) return 'ok';
   return isInactive(listed) ? undefined : 'starting';
 };

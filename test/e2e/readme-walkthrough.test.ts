@@ -29,7 +29,7 @@ it('the demo opens with a failing join that the hinted key repairs, and its pale
   onTestFinished(session.dispose);
   await session.until(/join refused.*F fix.*Try: when a join has failed, press F/su);
   await session.press('F');
-  await session.until(READY_FOR_YES);
+  await session.until(pattern`${READY_FOR_YES}`);
   await session.press('ctrl-y');
   await session.until(patternWith('su')`${ARE_HEALTHY}.*Try: press 1`);
   await session.press('1');

@@ -46,8 +46,8 @@ it('the screenshots of a healthy cluster and of a confirmation are up to date', 
   const config = { poll: { interval: '20s' } };
   const { screen, skip } = await openScene({ columns: 132, rows: 42, config });
   await skip(610_000);
-  await screen.press(':', 'fiberlb', 'enter', 'tab');
-  await screen.until(patternWith('su')`${ARE_HEALTHY}.*PATH`);
+  await screen.press(':', 'flaredb', 'enter');
+  await screen.until(patternWith('su')`${ARE_HEALTHY}.*▼ needs flaredb.*what is new`);
   expectScreenshot('healthy', screen);
   await screen.resize(80, 24);
   await screen.press('g', 'l', 'j', 'j', 'r');

@@ -85,9 +85,10 @@ const entryText = (state: AppState, binding: Binding): string => {
   return withRow(state, binding.command, titleOf(state, binding), targetLabelOf(state, binding.command));
 };
 
-/** Returns " (deps)" for a command whose synonym begins with the typed text, so that the search finds it. */
+/** Returns " (deps)" for a command whose synonym begins with the first typed word, so that the search finds it. */
 const synonymNote = ({ synonyms = [] }: Binding, typed: string): string => {
-  const synonym = typed.length > 1 && synonyms.find((word) => word.startsWith(typed.toLowerCase()));
+  const [firstWord = ''] = typed.toLowerCase().split(' ');
+  const synonym = firstWord.length > 1 && synonyms.find((word) => word.startsWith(firstWord));
   return synonym ? ` (${synonym})` : '';
 };
 

@@ -52,7 +52,7 @@ const resolveIfIgnored = (state: AppState, chord: Chord): Resolution | undefined
   }
 };
 
-/** Answers a character, a function key or the key of an action that does nothing here, because silence would leave open whether it did. */
+/** Tells the operator that a character, a function key or the key of an action does nothing here. */
 const resolveUnbound = (state: AppState, chord: Chord): Resolution => {
   const label = chordLabel(chord);
   const elsewhere = bindingsOf(state).find(

@@ -18,7 +18,7 @@ import { hasQuietHeader, headerState, progressBannerOf } from '../../state/progr
 import { headlineSays, isLabel } from '../../state/said-once.ts';
 import { type AppState, displayedData } from '../../state/state.ts';
 import { rebootReasonOf } from '../../state/versions.ts';
-import { keysOfStep, stepKeysText } from '../steps/step-line.ts';
+import { keysOfStep, stepKeysText, stepText } from '../steps/step-line.ts';
 import { clip, width, wrap, wrapTo } from '../text.ts';
 
 /** The columns for the glyph before the verdict, and for the blanks around both. */
@@ -211,7 +211,7 @@ const placeCausesAndStep = (state: AppState, budget: RowBudget) => {
     reservedRows: Number(hasStep),
   });
   const keys = step && stepKeysText(state, keysOfStep(state, step));
-  const stepPlaceholder: Item = { label: 'next', text: step?.message ?? '', end: keys };
+  const stepPlaceholder: Item = { label: 'next', text: step ? stepText(state, step) : '', end: keys };
   budget.place(...causes);
   if (hasStep) budget.place(stepPlaceholder);
   for (const cause of causes) budget.extend(cause);

@@ -45,6 +45,7 @@ const timerText = ({ lastRun, nextMs }: ListedUnit, nowMs: number, isWide: boole
   if (lastRun === undefined) return wait && `next in ${wait}`;
   if (lastRun === 'running') return 'running now';
   if (isWide && wait) return `last run ${lastRun}, next in ${wait}`;
+  if (lastRun.startsWith('exit')) return `last: ${lastRun}`;
   return lastRun === 'ok' && wait ? `ok, next ${wait}` : `last run ${lastRun}`;
 };
 

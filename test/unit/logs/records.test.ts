@@ -220,6 +220,7 @@ it.each([
   `ERROR request_id=${ID} %`,
   '7fa5b34c11c0 -1 bluestore(/var/lib/ceph/osd/ceph-0) %',
   "[proxy_fcgi:error] [pid 77] [client <address>:53486] AH01071: Got error 'PHP message: %",
+  '7fa5b34c11c0 -1 bdev(0x5653215c2ae0 /var/lib/ceph/osd/ceph-2/block) %',
   '[05-Jan-2027 19:12:36] NOTICE: %',
   `level=error trace=${ID} msg="%"`,
 ])('strips the timestamp, level and other prefixes from %s', (template) => {

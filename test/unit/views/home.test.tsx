@@ -57,10 +57,26 @@ describe('a new outage', () => {
     expect(screen.press('n')).toMatch(/next +read the log of fiberlb on node02 +L logs/u);
   });
 
-  it('leaves the cursor alone while the palette is open', () => {
-    const { store, screen } = leftAfter('j', ':');
+  it.each([
+    ['the palette is open', ['j', ':'], [], 'flaredb'],
+    ['the palette is open on a row that nobody has chosen', [':'], [], 'chainfire'],
+    ['a page is open', ['j', '\r'], ['q'], 'flaredb'],
+    ['rows are marked', ['j', ' '], [], 'flaredb'],
+  ])('leaves the cursor alone while %s', (_, keys, laterKeys, service) => {
+    const { store, screen } = leftAfter(...keys);
     poll(store, 'fiberlb');
-    expect(cursorRow(screen.text())).toContain('▸ flaredb');
+    expect(cursorRow(laterKeys.length > 0 ? screen.press(...laterKeys) : screen.text())).toContain(
+      ` ${service} `,
+    );
+  });
+
+  it('leaves a filter that was just typed, because it chooses the targets of a key, and n then clears it', () => {
+    const store = sampleStore('healthy');
+    const screen = mount(store, 120, 40);
+    screen.press('/', 'iam', '\r');
+    poll(store, 'fiberlb');
+    expect(screen.text()).toMatch(/n goes there.*filter iam/su);
+    expect(cursorRow(screen.press('n'))).toContain('▸ fiberlb');
   });
 
   it('clears a filter of the tree that would hide it, but not one that is being typed', () => {

@@ -7,7 +7,7 @@ import { NOW_MS, type Situation, sampleStore } from '../../helpers/sample-cluste
 const KIB_PER_GIB = 1024 ** 2;
 
 /** Every node has 30 of 40 GiB free in /, and `fullNode` also has 2 of 10 GiB free in /var. */
-const screenOf = (situation: Situation, columns: number, rows: number, fullNode = 'node02'): string => {
+const storeWithHosts = (situation: Situation, fullNode = 'node02') => {
   const store = sampleStore(situation);
   const disk = (mount: string, sizeGib: number, freeGib: number) => ({
     mounts: [mount],
@@ -29,8 +29,11 @@ const screenOf = (situation: Situation, columns: number, rows: number, fullNode 
     ),
   );
   store.dispatch({ kind: 'observed', observations, nowMs: NOW_MS });
-  return mount(store, columns, rows).text();
+  return store;
 };
+
+const screenOf = (situation: Situation, columns: number, rows: number, fullNode?: string): string =>
+  mount(storeWithHosts(situation, fullNode), columns, rows).text();
 
 it('each of a few nodes has meters for its CPU, its memory and its fullest disk, and its uptime', () => {
   expect(screenOf('healthy', 120, 40)).toMatch(
@@ -56,4 +59,10 @@ it('many nodes form a grid, with the fullest first and the rest counted', () => 
 it('at 80x24 the nodes get one line with the highest figures, and none if the tree needs the rows', () => {
   expect(screenOf('healthy', 80, 24)).toMatch(/─ nodes, highest: .* disk 80 % node02 ─/u);
   expect(screenOf('quorum-lost', 80, 24)).not.toContain('─ nodes');
+});
+
+it('a node without recent figures is not marked as ok', () => {
+  const store = storeWithHosts('healthy');
+  store.dispatch({ kind: 'tick', nowMs: NOW_MS + 300_000 });
+  expect(mount(store, 120, 50).text()).toMatch(/^ \? node02 +cpu +mem +disk$/mu);
 });

@@ -162,7 +162,7 @@ it.each([
   ['ExecMainCode=1\nExecMainStatus=0', 'inactive dead', /● cal\.timer +ok, next 5 s/u],
   ['ExecMainCode=1\nExecMainStatus=3', 'failed failed', /◐ cal\.timer +last run failed/u],
   // `reset-failed` leaves the exit code.
-  ['ExecMainCode=1\nExecMainStatus=3', 'inactive dead', /cal\.timer +last run exit 3/u],
+  ['ExecMainCode=1\nExecMainStatus=3', 'inactive dead', /◐ cal\.timer +last: exit 3/u],
   ['ExecMainCode=0\nExecMainStatus=0', 'activating start', /cal\.timer +running now/u],
   ['ExecMainCode=0\nExecMainStatus=0', 'inactive dead', /cal\.timer +next in 5 s/u],
 ])('a timer shows the last run of its job, which has %j and is %s', async (properties, state, expected) => {

@@ -119,6 +119,13 @@ describe('the diagnosis of a shop with dependencies across nodes', () => {
     `);
   });
 
+  it('the impact of several lost instances begins with the service that is nearest to the users', () => {
+    const { users } = evaluateAfter(
+      refuseConnections('redis@node01', 'redis@node02', 'haproxy@node01'),
+    ).headline;
+    expect(users).toMatch(/^HAProxy works on 2 of 3 nodes/u);
+  });
+
   it('a failed HAProxy is not blamed on nginx on the same node while nginx works on other nodes', () => {
     const state = evaluateAfter(refuseConnections('nginx@node01', 'haproxy@node01'));
     expect(headlineAndVerdicts(state)).toMatchInlineSnapshot(`
