@@ -24,7 +24,7 @@ const SHOWS_PROMPT: Expectation = { shows: /Continue\?/u };
 const EXPECTATIONS: Readonly<Record<string, Expectation>> = {
   '': { shows: HEALTHY },
   'node01 node02 node03': { shows: HEALTHY },
-  '--view first-boot': { shows: /chainfire│join/u },
+  '--view first-boot': { shows: /chainfire +flaredb +iam/u },
   '--read-only': { shows: /read-only/iu },
   '| tee changes.log': { shows: HEALTHY },
   record: { shows: /Recording into/u },

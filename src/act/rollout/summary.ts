@@ -72,7 +72,10 @@ const fixedSummary = ({ plan, steps }: Rollout, cluster: Cluster): string => {
       ? 'nothing is down'
       : `the outage is over; left alone: ${shortList(remaining, MAX_LISTED_NAMES)}`;
   const doubtful = steps.find(({ action }) => action?.outcome === 'unverified')?.action;
-  return doubtful === undefined ? state : `${state}; ${resultText(plan, doubtful)}`;
+  // The step's own result is on the details page. What it says about other units may be outdated by now.
+  return doubtful === undefined
+    ? state
+    : `${state}, but the effect of ${stepLabel(plan, doubtful.plan.target)} is not verified`;
 };
 
 /** Returns "node01 and node02 are healthy", or "nothing is down" for a fix. */

@@ -26,13 +26,13 @@ const NAME_MAX = 18;
 const STATE_COLUMNS = 11;
 const SSH_COLUMNS = 10;
 /** The width of a service with the gap after it: with only its mark, below a short heading, and with a word. */
-const CELL_WIDTH = { mark: 2, abbreviated: 4, titled: 9, max: 14 };
+const CELL_WIDTH = { mark: 2, abbreviated: 3, readable: 4, titled: 9, max: 14 };
 /** Fits "100 %", and with a gap also "▾MEMORY". */
 const PERCENT_COLUMNS = 5;
 const FIGURE_COLUMNS = 8;
 const BAR_COLUMNS = 8;
-/** Fits "needs a reboot". */
-const NOTE_COLUMNS = 15;
+/** The usual width fits "needs a reboot", and the gap before it. */
+const NOTE_COLUMNS = { min: 8, usual: 16 };
 const ABBREVIATED_SERVICES_MAX = 12;
 
 /**
@@ -49,18 +49,18 @@ const nodeWidths = (state: AppState, columns: number) => {
   );
   const hasFigures =
     displayedData(state).facts.hosts.size > 0 && take(HOST_FIGURES.length * FIGURE_COLUMNS + 1);
-  const hasCells = take(Math.max(CELL_WIDTH.titled, serviceCount * CELL_WIDTH.mark));
-  const abbreviatedColumns = serviceCount * (CELL_WIDTH.abbreviated - CELL_WIDTH.mark);
-  // If no heading has room, its space is left to the following columns.
-  const canAbbreviate = serviceCount <= ABBREVIATED_SERVICES_MAX;
-  let cell = canAbbreviate && take(abbreviatedColumns) ? CELL_WIDTH.abbreviated : CELL_WIDTH.mark;
   const hasSsh = !isThisHost(state) && take(SSH_COLUMNS);
-  take(NOTE_COLUMNS);
+  // The last cell needs no gap after it.
+  const hasCells = take(Math.max(CELL_WIDTH.titled, serviceCount * CELL_WIDTH.mark) - 1);
+  // Many services would take the space of the following columns, without getting a heading.
+  const canAbbreviate = serviceCount <= ABBREVIATED_SERVICES_MAX;
+  let cell = canAbbreviate ? grow(CELL_WIDTH.mark, CELL_WIDTH.readable, serviceCount) : CELL_WIDTH.mark;
+  const hasNote = grow(0, NOTE_COLUMNS.usual) >= NOTE_COLUMNS.min;
   const hasUptime = hasFigures && take(FIGURE_COLUMNS);
   cell = grow(cell, CELL_WIDTH.titled, serviceCount);
   const bar = hasFigures && take(HOST_FIGURES.length * BAR_COLUMNS) ? BAR_COLUMNS : 0;
   cell = grow(cell, CELL_WIDTH.max, serviceCount);
-  return { name, hasFigures, hasSsh, hasUptime, bar, cell: hasCells ? cell : 0 };
+  return { name, hasFigures, hasSsh, hasNote, hasUptime, bar, cell: hasCells ? cell : 0 };
 };
 
 type UsageProps = { readonly percent?: number | undefined };
@@ -243,7 +243,7 @@ export const nodeColumns = (state: AppState, columns: number, theme: Theme): Col
   return [
     ...leadingColumns,
     ...serviceColumns(state, widths.cell, theme),
-    {
+    widths.hasNote && {
       tone: ({ node }) => (node.hostFaults.length > 0 ? 'down' : 'plain'),
       cell: ({ node }) => nodeNote(state, node, widths.cell >= CELL_WIDTH.titled),
     },

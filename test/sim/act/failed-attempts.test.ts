@@ -67,7 +67,7 @@ it('pressing F after a failed fix warns that no change has been seen since, but 
   expect(await screen.until(READY_FOR_YES)).not.toContain('no change has been seen');
   await screen.press('ctrl-y');
   await screen.until('not fixed');
-  await screen.until(/next +restart flaredb on node02 failed \d+ s ago; correct this.*F retry/u);
+  await screen.until(/next +restart flaredb on node02 failed \d+ s ago; correct this.*\n?.*F retry/u);
 
   world.clearFaults();
   await screen.press('F');

@@ -21,14 +21,16 @@ it('the keys in the guide diagnose and fix a lost quorum, and the report describ
   const { screen, audit, run } = await openSimulated({ scenario: 'quorum-loss', speed: 4 });
   const press = documentedKeyPresser(['An incident'], screen);
 
-  await screen.until(pattern`${LOST_QUORUM}[\s\S]*✖ failed +✖ failed[\s\S]* iam +⊘ blocked`);
+  await screen.until(
+    pattern`${LOST_QUORUM}[\s\S]*node02 +✖ down +failed.*\n.*node03 +✖ down +failed[\s\S]* iam +flaredb +⊘ blocked`,
+  );
   await screen.until(
     pattern`${FIRST_STEP}[\s\S]*❯├─▸ chainfire +✖[\s\S]*─ \[what is new\].*\n[\s\S]*cannot lock data`,
   );
 
   await press('l', /▾ chainfire/u);
   await press('n', /❯\W+node02/u);
-  await press('enter', /^ chainfire on node02 {2}✖ down[\s\S]*Check[\s\S]*exit/mu);
+  await press('enter', /^ chainfire on node02 {2}✖ down[\s\S]*Unit[\s\S]*exit/mu);
   await press('esc', TREE);
   await press('h', /❯├─▾ chainfire/u);
   await press('L', /node02 [\s\S]*node03 /u);
