@@ -13,13 +13,13 @@ it('the web-site scenario replays its bundled recording', async () => {
 });
 
 it('the healthy demo shows a hint about which key to try', async () => {
-  const session = launch({ args: ['demo'], columns: 80, rows: 24 });
+  const session = launch({ args: ['demo', '--scenario', 'steady'], columns: 80, rows: 24 });
   onTestFinished(session.dispose);
   await session.until(/chainfire.*─ Try: press r .* on its nodes\./su);
 });
 
-it('the demo opens with 15 minutes of graphs, and without "no data"', async () => {
-  const session = launch({ args: ['demo'], columns: 200, rows: 40 });
+it('the healthy demo opens with 15 minutes of graphs, and without "no data"', async () => {
+  const session = launch({ args: ['demo', '--scenario', 'steady'], columns: 200, rows: 40 });
   onTestFinished(session.dispose);
   // The list of what is new takes the pane as soon as it has been read. At this width, the log has the graphs beside it.
   await session.until(/are healthy.*\[what is new\]/su);

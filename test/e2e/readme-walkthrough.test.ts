@@ -35,7 +35,7 @@ it('the demo opens with a failing join that the hinted key repairs, and its pale
   await session.press('1');
   await session.until(/Try: type :scenario/u);
   await session.press(...paletteKeys('scenario quorum-loss'));
-  await session.until(LOST_QUORUM_HEADER);
+  await session.until(pattern`${lostQuorumSentence('Chainfire', 1, 3, 2)}`);
   await session.press(...paletteKeys('scenario web-site'));
   await session.until(/A real recording/u);
   session.type('q');

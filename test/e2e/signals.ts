@@ -39,7 +39,7 @@ export const LONG_RUNS_BY_COMMAND: Readonly<Record<CommandName, Runs>> = {
   report: {},
   demo: {
     endless: [
-      [[], HEALTHY],
+      [['--scenario', 'steady'], HEALTHY],
       [['--headless'], /Serving/u],
     ],
   },

@@ -15,7 +15,7 @@ import { openSimulated } from '../harness/simulated.ts';
 import { documentedKeyPresser } from '../harness/walk.ts';
 import { confirmDialog } from './helpers.ts';
 
-const TREE = /SERVICE +STATE/u;
+const TREE = /SERVICE +NEEDS +STATE/u;
 
 it('the keys in the guide diagnose and fix a lost quorum, and the report describes the incident', async () => {
   const { screen, audit, run } = await openSimulated({ scenario: 'quorum-loss', speed: 4 });

@@ -152,6 +152,15 @@ describe('the summary of a rollout', () => {
     ]);
   });
 
+  it('the summary of a fix names a step that is not verified, without quoting its outdated result', () => {
+    const { cluster, fix, poll } = threeServices(TWO_FAILED);
+    const rollout = rolloutWithProgress(fix(), 'unverified');
+    poll();
+    expect(doneSummary(rollout, cluster())).toMatch(
+      /^nothing is down, but the effect of restart \S+ is not verified$/u,
+    );
+  });
+
   it('an unsuccessful fix reports "something is still down" if no cause is known', () => {
     const rollout = rolloutWithProgress(threeServices(TWO_FAILED).fix(), 'succeeded');
     expect(notFixedText(rollout, sixNodes.cluster())).toBe('not fixed: something is still down');
