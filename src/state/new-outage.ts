@@ -19,7 +19,7 @@ const headerVerdict = (state: AppState): Verdict => headerState(state).cluster.h
 const hasWorsened = (before: Verdict, after: Verdict): boolean =>
   isProblemVerdict(after) && (!isProblemVerdict(before) || isWorse(after, before));
 
-/** Whether a dialog, an input, a page, marks or an action depend on the selected row. */
+/** Whether a dialog, an input, a page or marks depend on the selected row. */
 const isRowInUse = (state: AppState): boolean => {
   const { dialog, palette, commandLine, filter, marks, stack, isTerminalHandedOver } = state.ui;
   return (
@@ -27,8 +27,7 @@ const isRowInUse = (state: AppState): boolean => {
     filter.editing ||
     isTerminalHandedOver ||
     marks.size > 0 ||
-    stack.some(({ view }) => isPage(view) && view !== 'help') ||
-    localRunningRollouts(state).length > 0
+    stack.some(({ view }) => isPage(view) && view !== 'help')
   );
 };
 
@@ -67,7 +66,8 @@ export const followNewOutage = (before: AppState, after: AppState): AppState => 
   if (after.pausedData !== undefined || !hasWorsened(headerVerdict(before), headerVerdict(after)))
     return after;
   if (isRowInUse(after)) return withPinnedCursor(before, after);
-  if (after.nowMs - (after.ui.lastInputMs ?? -Infinity) < IN_USE_MS) return after;
+  const hasRecentInput = after.nowMs - (after.ui.lastInputMs ?? -Infinity) < IN_USE_MS;
+  if (hasRecentInput || localRunningRollouts(after).length > 0) return after;
   const unfiltered = withoutTreeFilter(after);
   return treeFrame(after.ui).anchor
     ? withTreeFrame(unfiltered, { anchor: undefined, scroll: 0 })

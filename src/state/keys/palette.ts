@@ -183,7 +183,7 @@ const scenarioEntries = (state: AppState): readonly PaletteEntry[] =>
 
 /** Commands offered for targets other than the selected row. */
 const COMMANDS_BY_TARGET_KIND: Readonly<Record<ActionTarget['kind'], readonly Command[]>> = {
-  instance: ['restart', 'reload', 'logs', 'start', 'stop', 'reset-failed'],
+  instance: ['restart', 'reload', 'logs', 'start', 'stop', 'reset-failed', 'kill'],
   step: ['rerun', 'logs'],
   node: ['logs', 'shell', 'reboot', 'bring-up', 'restart', 'start', 'stop', 'reset-failed'],
 };

@@ -30,7 +30,6 @@ import {
   isMissing,
   isRunning,
   isTriggerActive,
-  isTriggeredOneshot,
   isUp,
   skippedBy,
   staysDown,
@@ -258,7 +257,7 @@ const UnitFields = ({ instance, unit, snapshot }: Props) => {
           tone={isTriggerActive(trigger) ? 'plain' : 'down'}
         />
       ))}
-      <Field label="last run">{isTriggeredOneshot(unit) && lastRunText(unit, snapshot, nowMs)}</Field>
+      <Field label="last run">{triggers.length > 0 && lastRunText(unit, snapshot, nowMs)}</Field>
       <Faults instance={instance} unit={unit} />
       <Field label="result" tone="down">
         {exitText(unit)}

@@ -130,7 +130,9 @@ describe('who needs whom', () => {
     ['deps', 'by dependency (deps)'],
     ['cert', 'blind spots (certificates)'],
     ['top', 'units (top)'],
-  ])('the palette finds a command by the word "%s"', (word, entry) => {
+    // The status of a stuck restart names this entry, wherever the cursor is.
+    ['kill iam node03', 'kill iam on node03'],
+  ])('the palette finds a command by "%s"', (word, entry) => {
     expect(mount(sampleStore('healthy')).press(':', word).replaceAll(/[[\]]/gu, '')).toContain(`❯${entry}`);
   });
 });
