@@ -27,6 +27,7 @@ import {
   isActivating,
   isEnabledOrDisabled,
   isIdle,
+  isInactive,
   isMissing,
   isRunning,
   isTriggerActive,
@@ -124,7 +125,7 @@ const triggerItems = (trigger: TriggerUnit, snapshot: NodeUnits, nowMs: number):
 /** "ended 3 h ago with exit 0"; empty if the job runs, has failed, or has not run since the boot. */
 const lastRunText = (unit: UnitFacts, snapshot: NodeUnits, nowMs: number): string => {
   const age = distanceFromNow(unit.inactiveEnterMs || undefined, snapshot, nowMs);
-  const hasEnded = isIdle(unit) && unit.execMainCode === CLD_EXITED && age !== '';
+  const hasEnded = isInactive(unit) && unit.execMainCode === CLD_EXITED && age !== '';
   return hasEnded ? `ended ${age} ago with exit ${unit.exitCode ?? 0}` : '';
 };
 

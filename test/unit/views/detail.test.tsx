@@ -42,6 +42,24 @@ it('a node is not shown as healthy since before its last boot', () => {
 });
 
 describe('the page of an instance', () => {
+  it('the page of a job that waits for its timer says how its last run has ended', () => {
+    const store = sampleStore('healthy');
+    const before = store.getState().facts.units.get('node02');
+    if (before === undefined) throw new Error('the sample has no snapshot');
+    const ended = { active: 'inactive', sub: 'dead', execMainCode: 1, exitCode: 0, inactiveEnterMs: 400_000 };
+    const triggers = [{ unit: 'fiberlb.timer', active: 'active' }];
+    const units = before.units.map((one) =>
+      one.unit === 'fiberlb.service' ? { ...one, ...ended, triggers } : one,
+    );
+    const snapshot = { ...before, units, atMs: NOW_MS, monotonicMs: 1_000_000 };
+    store.dispatch({
+      kind: 'observed',
+      observations: [{ kind: 'units', node: 'node02', snapshot }],
+      nowMs: NOW_MS,
+    });
+    expect(instancePage(store, 'fiberlb@node02')).toMatch(/last run +ended 10 min ago with exit 0/u);
+  });
+
   it('a check whose failure is not yet confirmed does not have the mark of a passing one', () => {
     const store = sampleStore('healthy');
     const result = failedProbeResult(NOW_MS + 1000, 'status', '500 Internal Server Error');
