@@ -59,7 +59,7 @@ export const FINGERPRINT_PARTS = {
   files: [['find', '-H', RUNNING_UNITS_FOLDER, ...USER_UNIT_FOLDERS, '-printf', String.raw`%p %l\n`]],
 };
 /** Each login starts `user@` and `user-runtime-dir@`. */
-const RUNNING_SERVICE = /\/invocation:(?!user(?:-runtime-dir)?@)\S+\.service /u;
+const RUNNING_SERVICE = /\/invocation:(?!user(?:-runtime-dir)?@)\S{1,256}\.service /u;
 
 type SavedNode = {
   readonly name: NodeName;
