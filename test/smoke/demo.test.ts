@@ -6,7 +6,6 @@ import { runProgram } from '../e2e/demo-cluster.ts';
 import {
   createTestDirectory,
   expectNormalScreen,
-  HEALTHY,
   launchTestSession,
   openTestConsole,
   startTestCluster,
@@ -25,8 +24,11 @@ it('the built program prints its version, and suggests the right command for a m
 it('the demo opens in colour, writes no state files, and restores the terminal on exit', async () => {
   const XDG_STATE_HOME = createTestDirectory();
   const session = launchTestSession({ args: ['demo'], env: { XDG_STATE_HOME } });
-  await session.until(HEALTHY);
+  await session.until(/Booting 3 nodes.*Try: when a join has failed/su);
   expect(session.output()).toContain('\u001b[38;2;');
+  // The first q closes the view of the boot.
+  await session.press('q');
+  await session.until(/SERVICE +NEEDS/u);
   await session.press('q');
   expect(await session.exited).toEqual({ code: 0, signal: undefined });
   expectNormalScreen(session);
