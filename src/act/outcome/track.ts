@@ -242,6 +242,9 @@ const stillStoppedText = ({ options, plan, sinceMs }: TrackedAction): string => 
   return stoppedUnits.length === 0 ? '' : `; still stopped: ${sentenceList(stoppedUnits.map(unitLabel))}`;
 };
 
+/** Removes that suffix from a result. A later step may start these units, so the summary of a fix omits them. */
+export const withoutStillStopped = (result: string): string => result.replace(/; still stopped: [^;]*/u, '');
+
 /** Resolves with the verified result of the action, or as `cancelled` when the signal aborts. Never rejects. */
 export const trackAction = async (action: TrackedAction): Promise<ActionEnd> => {
   const { plan, lostResult } = action;

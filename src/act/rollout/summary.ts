@@ -11,6 +11,7 @@ import { hasSubject } from '../../model/finding.ts';
 import type { Rollout, RolloutPlan, RolloutStep } from '../../model/rollout.ts';
 import { plural, sentenceList, shortList } from '../../model/text/phrases.ts';
 import { worsenedRequestsText } from '../outcome/requests.ts';
+import { withoutStillStopped } from '../outcome/track.ts';
 import { hasWeakChecks } from '../outcome/unit-status.ts';
 import { stepLabel } from '../plan/rollout-text.ts';
 import { fixStepObstacle, ignoredCauses } from './fix.ts';
@@ -72,10 +73,9 @@ const fixedSummary = ({ plan, steps }: Rollout, cluster: Cluster): string => {
       ? 'nothing is down'
       : `the outage is over; left alone: ${shortList(remaining, MAX_LISTED_NAMES)}`;
   const doubtful = steps.find(({ action }) => action?.outcome === 'unverified')?.action;
-  // The step's own result is on the details page. What it says about other units may be outdated by now.
   return doubtful === undefined
     ? state
-    : `${state}, but the effect of ${stepLabel(plan, doubtful.plan.target)} is not verified`;
+    : `${state}, but a step is not verified (${withoutStillStopped(resultText(plan, doubtful))})`;
 };
 
 /** Returns "node01 and node02 are healthy", or "nothing is down" for a fix. */

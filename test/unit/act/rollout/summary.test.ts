@@ -152,12 +152,17 @@ describe('the summary of a rollout', () => {
     ]);
   });
 
-  it('the summary of a fix names a step that is not verified, without quoting its outdated result', () => {
+  it('the summary of a fix says why a step is not verified, but not which units were stopped then', () => {
     const { cluster, fix, poll } = threeServices(TWO_FAILED);
     const rollout = rolloutWithProgress(fix(), 'unverified');
+    const message = 'done in 3 s; still stopped: web and worker; the members were not compared';
+    const steps = rollout.steps.map((step) => ({
+      ...step,
+      action: step.action && { ...step.action, message },
+    }));
     poll();
-    expect(doneSummary(rollout, cluster())).toMatch(
-      /^nothing is down, but the effect of restart \S+ is not verified$/u,
+    expect(doneSummary({ ...rollout, steps }, cluster())).toMatch(
+      /^nothing is down, but a step is not verified \(restart \S+: done in 3 s; the members were not compared\)$/u,
     );
   });
 
