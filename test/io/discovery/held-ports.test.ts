@@ -7,8 +7,9 @@ import { discover } from '../../../src/discovery/discover.ts';
 import type { DiscoveryResult } from '../../../src/discovery/discovery-result.ts';
 import { systemClock } from '../../../src/lib/clock.ts';
 import { createProber } from '../../../src/observe/checks/prober.ts';
-import { linesOf } from '../../../src/observe/collect/parts.ts';
+import { linesOf, partsLine } from '../../../src/observe/collect/parts.ts';
 import { queuesCollector } from '../../../src/observe/sockets/accept-queues.ts';
+import { LISTENING_PARTS } from '../../../src/observe/sockets/tables.ts';
 import { ABANDONED_COMMAND, queueContentOf } from '../../../src/observe/sockets/unused-ports.ts';
 import type { SshConnection } from '../../../src/observe/ssh/types.ts';
 import { collectorOn } from '../../helpers/collector.ts';
@@ -37,8 +38,10 @@ const queueLength = (port: number): number => Number(shell(`ss -Hltn sport :${po
 /** A node on which the port belongs to importer.service. `ss` is real, apart from the unit that it names. */
 const nodeWith = (port: number, closed = ''): SshConnection => {
   const outputFor = (line: string): string => {
-    if (line.startsWith('ss '))
-      return shell(`${line} | grep ':${port} ' | sed 's|$| ${CGROUP}|; s|cgroup:[^ ]* ||'`);
+    if (line.startsWith('ss ') || line === partsLine(LISTENING_PARTS))
+      return shell(
+        `{ ${line}; } | grep -e '^plasmatop:' -e ':${port} ' | sed '/^plasmatop:/b; s|cgroup:[^ ]*||; s|$| ${CGROUP}|'`,
+      );
     if (line.includes('--user')) return '';
     if (line.includes('plasmatop:units'))
       return 'plasmatop:units\nId=importer.service\nLoadState=loaded\nActiveState=active\nType=simple\n\nplasmatop:end';
