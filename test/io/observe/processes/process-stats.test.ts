@@ -9,8 +9,10 @@ import { statSync } from 'node:fs';
 import { connect } from 'node:net';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import type { BlindSpotReason } from '../../../../src/observe/collect/blind-spots.ts';
+import { partsLine } from '../../../../src/observe/collect/parts.ts';
 import { shellOn } from '../../../../src/observe/collect/shell.ts';
 import { processStatsCollector } from '../../../../src/observe/processes/process-stats.ts';
+import { CONNECTIONS_PARTS } from '../../../../src/observe/sockets/tables.ts';
 import { collectorOn } from '../../../helpers/collector.ts';
 import { openSshPool } from '../../../helpers/ssh-pool.ts';
 import { startSshd } from '../../../helpers/sshd.ts';
@@ -86,6 +88,18 @@ it.runIf(canRun && statSync('/proc/self/fd').size > 0)(
       .toMatchObject({ processes: [{ unit: 'api.service', fault: 'no-files', limit: 8 }] });
   },
 );
+
+it.runIf(canRun)('uses the short listing of sockets when the table of all connections fails', async () => {
+  const sshd = await startSshd();
+  onTestFinished(sshd.close);
+  const { connection } = openSshPool(sshd.configFile);
+  const runLine = connection.runLine.bind(connection);
+  vi.spyOn(connection, 'runLine').mockImplementation((line, options) =>
+    runLine(line === partsLine(CONNECTIONS_PARTS) ? 'false' : line, options),
+  );
+  const runCollector = collectorOn(processStatsCollector, connection);
+  await expect.poll(() => runCollector()).toMatchObject({ unanswered: [] });
+});
 
 it.runIf(canRun)('reports a blind spot when a forced command on the node refuses the query', async () => {
   const sshd = await startSshd('ForceCommand exit 126');
