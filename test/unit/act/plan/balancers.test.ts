@@ -1,7 +1,12 @@
 /** Tests which balancers an action reads, and what their readings say. nginx has one server on each of two nodes. */
 
 import { describe, expect, it } from 'vitest';
-import { balancerNodesFor, poolMemberships, rejectingPool } from '../../../../src/act/plan/balancers.ts';
+import {
+  balancerNodesFor,
+  longestExclusion,
+  poolMemberships,
+  rejectingPool,
+} from '../../../../src/act/plan/balancers.ts';
 import type { LiveServer, PoolServer } from '../../../../src/model/backends.ts';
 import type { Cluster } from '../../../../src/model/cluster.ts';
 import { membersOf } from '../../../../src/model/lookup.ts';
@@ -129,5 +134,27 @@ describe('the state of a server', () => {
       undefined,
       'haproxy on node01 (web)',
     ]);
+  });
+});
+
+describe('the time for which a server is left out after a failure', () => {
+  const exclusionOf = (first: Partial<PoolServer>, second: Partial<PoolServer>) => {
+    const servers = [poolServer('node01', first), poolServer('node02', second)];
+    const cluster = site({ observations: [loggedServers('node01'), configuredServers('node01', servers)] });
+    return longestExclusion(cluster, membersOf(cluster, 'nginx'));
+  };
+
+  it.each([
+    [10_000, 30_000],
+    [30_000, 10_000],
+  ])('is the longest timeout of %i and %i ms, and one second for rounding', (first, second) => {
+    expect(exclusionOf({ failTimeoutMs: first }, { failTimeoutMs: second })).toEqual({
+      pool: 'haproxy on node01 (web)',
+      ms: 31_000,
+    });
+  });
+
+  it('does not apply to a server that has no timeout, or is disabled', () => {
+    expect(exclusionOf({}, { failTimeoutMs: 30_000, isDisabled: true })).toBeUndefined();
   });
 });

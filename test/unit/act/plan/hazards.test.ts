@@ -5,8 +5,14 @@
 import { describe, expect, it } from 'vitest';
 import type { Verb } from '../../../../src/model/action.ts';
 import type { Observation } from '../../../../src/model/observation.ts';
-import { refuseConnections } from '../../diagnose/world.ts';
-import { clusterWithMembers, reportingRoles, unmetCondition, WITH_ROLES } from './situations.ts';
+import { failingProbe, refuseConnections } from '../../diagnose/world.ts';
+import {
+  clusterWithMembers,
+  reportingRoles,
+  runningAction,
+  unmetCondition,
+  WITH_ROLES,
+} from './situations.ts';
 import { FAILED, planOn, type Setup, settingsOf, smallCluster } from './small-cluster.ts';
 
 const hazardsOf = (setup: Setup, verb: Verb = 'restart') => planOn(smallCluster(setup), verb).hazards ?? [];
@@ -87,6 +93,7 @@ describe('a restart with a changed file', () => {
     ['a service that requires it', { services: { app: {}, web: { requires: ['app.service'] } } }, true],
     ['a service that is part of it', { settings: withPart('web.service') }, true],
     ['a target that is part of it', { settings: withPart('a.target') }, false],
+    ['a service whose users depend on each node', { services: { app: { impact: [{ severity: 'degraded', text: 'No logins', perNode: true }] }, web: {} } }, true],
     ['a failed peer', { units: { 'app@node02': FAILED } }, true],
     ['a fault that the file may repair', { services: { app: { checks: [{ id: 'port', kind: 'tcp', port: 80 }] } }, responses: refuseConnections('app@node01') }, false],
   ])('restarting a service with a changed file is a hazard if a failed start would cause an outage (case: %s)', (_, setup, isHazard) => {
@@ -103,4 +110,67 @@ describe('a restart with a changed file', () => {
 
 it('the plan to restart a unit with an unmet start condition lists no hazard', () => {
   expect(hazardsOf({ observations: [unmetCondition('app.service')] })).toEqual([]);
+});
+
+it('a restart with a changed unit file is a hazard for the only instance', () => {
+  const units = { 'app@node01': { needsReload: true } };
+  expect(hazardsOf({ services: { app: {}, web: {} }, nodes: 1, units })).toEqual(
+    containing('app on node01 would start with changed files'),
+  );
+});
+
+describe('a check of a whole group that fails', () => {
+  const groupHazards = (target: string, units: Setup['units'] = {}) => {
+    const checks = [{ id: 'quorum', kind: 'http', port: 80, group: true }];
+    const cluster = smallCluster({
+      services: { app: { checks }, web: { requires: ['app.service'] }, other: {} },
+      units,
+      responses: ({ spec }, atMs) => (spec.id === 'quorum' ? failingProbe(atMs, 'timeout') : undefined),
+    });
+    return (planOn(cluster, 'stop', target).hazards ?? []).filter((text) => text.includes('as a whole'));
+  };
+  const HAZARD =
+    'the check quorum does not show that app is healthy as a whole, so it may not tolerate the loss of a member';
+
+  it('is a hazard for the stop of a member that works', () => {
+    expect(groupHazards('app@node01')).toEqual([HAZARD]);
+    expect(groupHazards('app@node01', { 'app@node02': FAILED })).toEqual([HAZARD]);
+  });
+
+  it('is no hazard for a member that is down, or for another service', () => {
+    expect(groupHazards('app@node01', { 'app@node01': { active: 'activating', sub: 'start' } })).toEqual([]);
+    expect(groupHazards('other@node01')).toEqual([]);
+  });
+});
+
+describe('instances that connect to each other', () => {
+  const ports = [{ port: 4567, name: 'peers' }];
+  const mayNeedQuorum = (hazards: readonly string[] = []) =>
+    hazards.some((text) => text.includes('may need a quorum or a primary'));
+
+  // biome-ignore format: one case in a line
+  it.each<[verb: Verb, roles: (string | undefined)[], isHazard: boolean]>([
+    ['restart', ['leader', 'follower'], false],
+    ['restart', ['follower', 'leader'], false],
+    ['restart', [undefined, 'leader'], true],
+    ['stop', ['leader', 'follower'], true],
+    ['stop', ['follower', 'leader'], false],
+  ])('are a hazard for a %s unless the role of the member explains the port (%j: %s)', (verb, roles, isHazard) => {
+    const setup = { services: { app: { ...MANUAL_FAILOVER, ports } }, responses: reportingRoles(...roles) };
+    expect(mayNeedQuorum(hazardsOf(setup, verb))).toBe(isHazard);
+  });
+
+  it.each([
+    ['app@node02', 'running', true],
+    ['app@node02', 'done', false],
+    ['web@node02', 'running', false],
+  ] as const)('may lose their majority beside a restart of %s that is %s: %s', (target, phase, isHazard) => {
+    const cluster = smallCluster({ services: { app: { ports }, web: {} }, nodes: 3 });
+    const running = [runningAction(planOn(cluster, 'restart', target), { phase })];
+    expect(mayNeedQuorum(planOn(cluster, 'restart', 'app@node01', { running }).hazards)).toBe(isHazard);
+  });
+
+  it('are no hazard for a single instance', () => {
+    expect(mayNeedQuorum(hazardsOf({ services: { app: { ports } }, nodes: 1 }))).toBe(false);
+  });
 });

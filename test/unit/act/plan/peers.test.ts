@@ -7,7 +7,7 @@ import type { PoolServer } from '../../../../src/model/backends.ts';
 import type { Observation } from '../../../../src/model/observation.ts';
 import { failingProbe, refuseConnections, START_MS } from '../../diagnose/world.ts';
 import { configuredServers, loggedServers, poolServer } from './balancer-facts.ts';
-import { reportingRoles, WITH_ROLES } from './situations.ts';
+import { maintenanceOf, reportingRoles, WITH_ROLES } from './situations.ts';
 import { FAILED, planOn, type Setup, STOPPED, smallCluster } from './small-cluster.ts';
 
 const PORT_CHECK = { id: 'port', kind: 'tcp', port: 80 };
@@ -118,11 +118,46 @@ describe('behind a load balancer', () => {
     ['has had no request for ten seconds', [BOTH, ALL_UP, rate('node01', 4), rate('node02', 2, 10_000)], /sends no requests/u],
     ['has fallen quiet, while the target has no log', [BOTH, ALL_UP, rate('node02', 2, 10_000)], /sends no requests/u],
     ['has fallen quiet along with the target', [BOTH, ALL_UP, rate('node01', 2, 10_000), rate('node02', 2, 10_000)], /^safe/u],
+    ['has been quiet for only a moment', [BOTH, ALL_UP, rate('node01', 100), rate('node02', 2, 1000)], /^safe/u],
+    ['has missed eleven requests', [BOTH, ALL_UP, rate('node01', 1), rate('node02', 0, 11_000)], /^safe/u],
+    ['has missed twelve requests', [BOTH, ALL_UP, rate('node01', 1), rate('node02', 0, 12_000)], /sends no requests/u],
+    ['is drained, as is the target', [BOTH, loggedServers('node01', { node01: 'maintenance', node02: 'maintenance' })], /^unproved: the other instances may have other clients/u],
+    ['is down, as is the target', [BOTH, loggedServers('node01', { node01: 'down', node02: 'down' })], /^unproved: the other instances may have other clients/u],
     ['has missed a rare request', [BOTH, ALL_UP, rate('node01', 0.03), rate('node02', 0, 600_000)], /^safe/u],
     ['has an unread state', [BOTH], /^unproved: .*could not be read/u],
     ['may be the drained server of an unread configuration', [DRAINED], /^unproved: it is not known which servers/u],
   ])('the reason tells of a peer that %s', (_, observations, expected) => {
     expect(safetyOfRestart(balanced(observations))).toMatch(expected);
+  });
+
+  it('the reason names the peer that is in use, if another one is drained', () => {
+    const servers = configuredServers('node01', [FIRST, poolServer('node02'), poolServer('node03')]);
+    const setup = balanced([servers, DRAINED]);
+    const units = { ...setup.units, 'haproxy@node03': STOPPED };
+    expect(safetyOfRestart({ ...setup, nodes: 3, units })).toMatch(
+      /^safe: a healthy instance remains on node03/u,
+    );
+  });
+
+  it('a peer in another backend does not count', () => {
+    const pools = [
+      { name: 'web', servers: [FIRST] },
+      { name: 'api', servers: [poolServer('node02')] },
+    ];
+    const reading: Observation = {
+      kind: 'pools',
+      node: 'node01',
+      response: [{ unit: 'haproxy.service', pools }],
+    };
+    expect(safetyOfRestart(balanced([reading, ALL_UP]))).toBe(
+      'unproved: haproxy on node01 (web) has no server on node02',
+    );
+  });
+
+  it('"interchangeable: false" overrules a common backend', () => {
+    expect(safetyOfRestart(balanced([BOTH, ALL_UP], { app: { ...LISTENER, interchangeable: false } }))).toBe(
+      'unproved: the topology has "interchangeable: false"',
+    );
   });
 
   it('an application counts only while the web server in front of it works and is in use', () => {
@@ -210,3 +245,11 @@ it.each([
     expect(safetyOfRestart(setup)).toMatch(expected);
   },
 );
+
+it('a peer in maintenance counts only if the target is in maintenance too', () => {
+  const safetyDuring = (...names: string[]) => safetyOfRestart({ observations: names.map(maintenanceOf) });
+  expect(safetyDuring('app@node02')).toBe(
+    'unproved: no other instance is known to be healthy and in service',
+  );
+  expect(safetyDuring('app@node01', 'app@node02')).toMatch(/^safe/u);
+});

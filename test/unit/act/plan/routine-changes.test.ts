@@ -82,6 +82,13 @@ describe('a restart of a system unit', () => {
       response: { units: [{ ...contents, listensOnNetwork: false }] },
     };
   };
+  const newerFile = (path: string): Observation => {
+    const parts = [path, '/etc/crontab'].map(
+      (one) => ({ path: one, role: 'configuration', isNewer: true }) as const,
+    );
+    const units = [{ unit: 'cron.service', invocation: 'first', parts }];
+    return { kind: 'manifest', node: 'node01', response: { atMs: 0, units } };
+  };
   const sparesChildren = (name: string) => [settingsOf(`${name}.service`, { KillMode: ['process'] })];
 
   // biome-ignore format: one case in a line
@@ -89,6 +96,10 @@ describe('a restart of a system unit', () => {
     ['cron', 'is idle', { observations: [processes('cron', 'cron')] }, false],
     ['cron', 'would end a job', { observations: [processes('cron', 'cron', 'pg_dump')] }, true],
     ['cron', 'has unread processes', {}, true],
+    ['cron', 'has restarted since its processes were read', { units: { 'cron@node01': { invocation: 'second' } }, observations: [processes('cron', 'cron')] }, true],
+    ['cron', 'was not among the units that were read', { observations: [processes('atd', 'atd')] }, true],
+    ['cron', 'has a new drop-in', { observations: [processes('cron', 'cron'), newerFile('/etc/systemd/system/cron.service.d/a.conf')] }, true],
+    ['cron', 'has a new file of its own', { observations: [processes('cron', 'cron'), newerFile('/etc/default/cron')] }, false],
     ['cron', 'leaves its jobs running', { settings: sparesChildren('cron') }, false],
     ['ssh', 'has passed its test', { settings: sparesChildren('ssh'), observations: [tested('ssh', 'passed')] }, false],
     ['ssh', 'could not be tested', { settings: sparesChildren('ssh'), observations: [tested('ssh', 'not-run')] }, true],
@@ -97,5 +108,16 @@ describe('a restart of a system unit', () => {
   ])('of %s, which %s', (name, _, setup, needsName) => {
     const cluster = smallCluster({ services: { [name]: { system: true } }, nodes: 1, ...setup });
     expect(planOn(cluster, 'restart', `${name}@node01`).confirmationText).toBe(needsName ? name : undefined);
+  });
+
+  it('is not proved safe if another unit restarts with it', () => {
+    const cluster = smallCluster({
+      services: { cron: { system: true }, app: { requires: ['cron.service'] } },
+      observations: [processes('cron', 'cron')],
+    });
+    expect(planOn(cluster, 'restart', 'cron@node01').changes[0]).toMatchObject({
+      isSafe: false,
+      reason: 'app depends on it',
+    });
   });
 });

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { objectionsSinceConfirmation } from '../../../../src/act/plan/compare-plans.ts';
 import { recommendedActions } from '../../../../src/act/plan/fix-steps.ts';
 import { plannedSteps } from '../../../../src/act/plan/steps.ts';
-import { resumesRestart } from '../../../../src/act/plan/stuck-stops.ts';
+import { offersKill, resumesRestart, STUCK_STOP } from '../../../../src/act/plan/stuck-stops.ts';
 import { runningAction } from './situations.ts';
 import { planOn, smallCluster } from './small-cluster.ts';
 
@@ -59,4 +59,12 @@ it('a confirmed kill does not hit the run that follows the stop', () => {
 it('the unit is expected back only if its stop belongs to a restart', () => {
   const plans = ['restart', 'stop'].map((type) => planOn(stoppingFor(12_000, type), 'kill'));
   expect(plans.map(resumesRestart)).toEqual([true, false]);
+});
+
+it('a kill is offered only while the action waits for a stop that is stuck', () => {
+  const stuck = runningAction(planOn(healthy(), 'restart'), { stage: STUCK_STOP });
+  expect(offersKill(stuck)).toBe(true);
+  expect(offersKill({ ...stuck, phase: 'done' })).toBe(false);
+  expect(offersKill(runningAction(stuck.plan))).toBe(false);
+  expect(offersKill(undefined)).toBe(false);
 });

@@ -1,8 +1,10 @@
 /** Tests when the restart of a replica needs the name, because writes may wait for it. The primary is on node02. */
 
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { objectionsSinceConfirmation } from '../../../../src/act/plan/compare-plans.ts';
-import type { Cluster } from '../../../../src/model/cluster.ts';
+import { primaryNodesFor, waitingWritesText } from '../../../../src/act/plan/synchronous-replicas.ts';
+import type { Cluster, InstanceState } from '../../../../src/model/cluster.ts';
+import { membersOf } from '../../../../src/model/lookup.ts';
 import { knownSoftwareNamed, recordedResult } from '../../../helpers/known-software.ts';
 import { observedCluster } from '../exhaustive/observe.ts';
 import { reportingRoles, WITH_ROLES } from './situations.ts';
@@ -75,4 +77,44 @@ it('a plain yes for the last replica is void once the primary waits for it', () 
   expect(objectionsSinceConfirmation(confirmed, current, 0)).toEqual([
     `${NEEDS_REPLICA}: check the plan again`,
   ]);
+});
+
+describe('the members that remain in a group with elections', () => {
+  const DOWN: Partial<InstanceState> = {
+    verdict: 'down',
+    conditions: { checks: { verdict: 'down', reason: undefined } },
+  };
+
+  /** Asks about the member on `node`, while the others keep running, and node03 has these fields. */
+  const textFor = (node: string, third: Partial<InstanceState>) => {
+    const cluster = failoverGroup('healthy', 'reported');
+    const [service] = cluster.topology.services;
+    if (service === undefined) throw new Error('the group has no service');
+    const remaining = membersOf(cluster, service.name).map((member) =>
+      member.node === 'node03' ? { ...member, ...third } : member,
+    );
+    return waitingWritesText(cluster, service, node, remaining);
+  };
+
+  it.each<[string, Partial<InstanceState>]>([
+    ['is down', DOWN],
+    ['waits for an election', { memberRole: 'candidate' }],
+    ['has fallen behind', { replica: { status: 'behind' } }],
+  ])('include no spare replica if the other one %s', (_, third) => {
+    expect(textFor('node01', third)).toBe(NEEDS_REPLICA);
+  });
+
+  it('must include two replicas for the primary to go, because one of them takes its place', () => {
+    expect(textFor('node02', {})).toBeUndefined();
+    expect(textFor('node02', DOWN)).toBe(
+      'writes to app may stop until node02 is back, because the next primary has no replica that could confirm them',
+    );
+  });
+});
+
+it('the primary is read again before a change only if its answer says how it commits', () => {
+  const nodesToRead = (cluster: Cluster) => [...primaryNodesFor(cluster, planOn(cluster, 'restart').changes)];
+  expect(nodesToRead(failoverGroup('healthy', 'reported'))).toEqual(['node02']);
+  const responses = reportingRoles('follower', 'leader');
+  expect(nodesToRead(smallCluster({ services: { app: WITH_ROLES }, responses }))).toEqual([]);
 });
