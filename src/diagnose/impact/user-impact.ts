@@ -8,7 +8,7 @@ import type { CapabilityState, ClusterHealth } from '../../model/cluster.ts';
 import type { Finding } from '../../model/finding.ts';
 import { sentenceList } from '../../model/text/phrases.ts';
 import { allHardDependencies, serviceTitle } from '../../model/topology/graph.ts';
-import type { CapabilityId, Topology } from '../../model/topology.ts';
+import type { CapabilityId, Service, Topology } from '../../model/topology.ts';
 import { evaluateEffects } from '../impact/capabilities.ts';
 import { hasNoUserImpact } from '../impact/evidence.ts';
 import { type ServiceVerdicts, serviceImpactsOf } from '../impact/service-impact.ts';
@@ -47,6 +47,15 @@ export const capabilitySentence = (
 ): string => (states.length === 0 ? '' : `${asSentence(sentenceList(states.map(titleOf)))} ${ending}`);
 
 /**
+ * The capabilities that the matrix marks ✓ for the loss of a service. A ✓ beside a loss of the same capability, such as
+ * "Existing sessions valid", only qualifies that loss.
+ */
+const sparedCapabilities = ({ impact }: Service): readonly string[] => {
+  const affectedIds = impact.flatMap((row) => (row.severity === 'works' ? [] : row.capabilities));
+  return impact.flatMap((row) => row.capabilities).filter((id) => !affectedIds.includes(id));
+};
+
+/**
  * A capability that still works. The impact matrix marks it ✓ for a service that is involved, and nothing else affects
  * it.
  */
@@ -69,8 +78,7 @@ const unaffectedCapability = (
     ...involvedServices.filter(({ name }) => responsibleServices.has(name)),
     ...involvedServices,
   ];
-  const rows = ordered.flatMap(({ impact }) => impact).filter(({ severity }) => severity === 'works');
-  return rows.flatMap((row) => row.capabilities).flatMap((id) => workingById.get(id) ?? [])[0];
+  return ordered.flatMap(sparedCapabilities).flatMap((id) => workingById.get(id) ?? [])[0];
 };
 
 /** Says what one more failure would take away; undefined if nothing is at risk. */
