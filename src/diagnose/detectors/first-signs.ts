@@ -1,7 +1,7 @@
 /**
- * Detects the first sign of a possible fault: one failed check, one error that is new, or one unusual wait. The other
- * detectors need several readings, and the cluster must not be called healthy in the meantime. A sign proves nothing,
- * so it is an anomaly, and `incident/first-signs.ts` drops it beside any other problem.
+ * Detects the first sign of a possible fault: one failed check, one error that is new, one unusual wait, or a second
+ * leader. The other detectors need several readings, and the cluster must not be called healthy in the meantime. A sign
+ * proves nothing, so it is an anomaly, and `incident/first-signs.ts` drops it beside any other problem.
  */
 
 import { ACCESS_STATUS, isAboutRequest } from '../../logs/error-line.ts';
@@ -133,15 +133,34 @@ const abandonedRequests = (cluster: ClusterHealth): readonly Sign[] =>
       sinceMs,
     }));
 
+/** After an election, the old leader's last answer is outdated. Only its next one shows whether it has stepped down. */
+const secondLeaders = (cluster: ClusterHealth): readonly Sign[] =>
+  cluster.topology.services
+    .filter(({ quorum }) => quorum !== undefined)
+    .flatMap(({ name }): Sign | [] => {
+      const leaders = membersOf(cluster, name).filter(
+        (member) => member.memberRole === 'leader' && isWatchedService(member, cluster),
+      );
+      const sinceMs = Math.max(...leaders.map(({ roleSinceMs = 0 }) => roleSinceMs));
+      if (leaders.length < 2 || !isNews(sinceMs, sinceMs, cluster)) return [];
+      return {
+        subjects: leaders.map(instanceSubject),
+        variant: 'leaders',
+        summary: `The leader of ${titleOf({ service: name }, cluster)} may have changed.`,
+        detail: `checking again: ${listNames(leaders.map(({ node }) => node))} each claim to lead`,
+        sinceMs,
+      };
+    });
+
 export const firstSigns: Detector = {
   kind: 'first-sign',
   title: 'First sign of a fault',
   condition:
-    'A check has failed, a service has logged an error for the first time, or a connection waits unusually long, and that is not yet known to last.',
+    'A check has failed, a service has logged an error for the first time, a connection waits unusually long, or a second member claims to lead, and that is not yet known to last.',
   role: 'anomaly',
   isUnconfirmed: true,
   detect: (cluster) =>
-    [failedChecks, newErrors, unusualWaits, abandonedRequests]
+    [failedChecks, newErrors, unusualWaits, abandonedRequests, secondLeaders]
       .flatMap((signsOf) => signsOf(cluster))
       .toSorted((one, other) => one.sinceMs - other.sinceMs)
       .map((sign) => ({ ...sign, impact: 'It is not known yet whether that lasts.' })),

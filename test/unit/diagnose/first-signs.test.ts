@@ -3,9 +3,11 @@ import { describe, expect, it } from 'vitest';
 import { addMeasurement, newNodeAnalysis } from '../../../src/analyse/analyse.ts';
 import type { ErrorPattern } from '../../../src/model/log.ts';
 import type { PeerWait } from '../../../src/model/traffic.ts';
+import { reportingRoles, WITH_ROLES } from '../act/plan/situations.ts';
 import { smallWorld } from '../act/plan/small-cluster.ts';
 import { healthySite, pagesFail, pollSite, sentenceOf } from './site-course.ts';
 import {
+  afterPolls,
   type CheckResponder,
   evaluateWorld,
   failingProbe,
@@ -196,4 +198,20 @@ describe('a first unusual wait', () => {
   it('is no sign while the usual waits are not known', () => {
     expect(sentenceOf(withWaits(false, ...chain))).toMatch(HEALTHY);
   });
+});
+
+it('a second leader replaces "healthy" until the next answer of the first one decides', () => {
+  const services = { app: { ...WITH_ROLES, quorum: {} } };
+  const settled = smallWorld({
+    services,
+    nodes: 3,
+    responses: reportingRoles('leader', 'follower', 'follower'),
+  });
+  const twoLeaders = reportingRoles('leader', 'leader', 'follower');
+  const elected = afterPolls(settled, 1, twoLeaders);
+  expect(sentenceOf(elected)).toBe('The leader of app may have changed.');
+  expect(sentenceOf(afterPolls(elected, 1, reportingRoles('follower', 'leader', 'follower')))).toMatch(
+    /healthy/u,
+  );
+  expect(sentenceOf(afterPolls(elected, 1, twoLeaders))).toContain('two leaders');
 });
