@@ -41,7 +41,7 @@ describe('an incident report', () => {
 
       ## Chainfire has lost its quorum: 1 of 3 votes, 2 needed.
 
-      Impact at the worst moment: New VMs, new networks and new volumes fail. API logins are not affected.
+      Impact at the worst moment: New VMs, new networks and new volumes fail. Running VMs are not affected.
 
       The incident lasted 58 s, from 20:54:04 to 20:55:02.
 
