@@ -55,9 +55,11 @@ const hasOtherState = (shown: Cluster, next: Cluster): boolean => {
   if (next.inventory !== shown.inventory && next.facts.units.size < shown.facts.units.size) return true;
   // A console that has just discovered more services checks everything again.
   if (next.headline.verdict === 'unknown' && next.topology !== shown.topology) return !isProblem(shown);
+  const isUnconfirmed = shown.findings.slice(0, 1).some((one) => detectorOf(one).isUnconfirmed);
   // Checks that have begun to fail leave the state unknown, until the node counts as lost.
-  if (next.headline.verdict === 'unknown')
-    return !shown.findings.slice(0, 1).some((one) => detectorOf(one).isUnconfirmed);
+  if (next.headline.verdict === 'unknown') return !isUnconfirmed;
+  // A mere sign would play down a split brain, whose damage grows with each write.
+  if (isUnconfirmed && next.findings[0]?.priority === 'split-brain') return true;
   // Signs fade one by one, but a sentence such as "X is down" must not outlast its colour.
   if (hasFault(shown) && namesFault(shown)) return !hasFault(next) || areUnitsBack(shown, next);
   const reportsRequests = shown.findings.slice(0, 1).some((one) => detectorOf(one).measuresUsers);
