@@ -16,8 +16,7 @@ const refuse = (text) => {
 if (process.versions.node.localeCompare(minimum, 'en', { numeric: true }) < 0) {
   refuse(
     `plasmatop: needs Node ${minimum} or newer, and this is ${process.versions.node} (${process.execPath}).\n` +
-      '  Install a newer Node, or use the single executable, the .deb or the .rpm, which need none.\n' +
-      '  In a checkout, "npm start -- ARGUMENTS" fetches a newer Node by itself.\n',
+      '  Install a newer Node, or use the single executable, the .deb or the .rpm, which need none.\n',
   );
 }
 if (!existsSync(bundle)) refuse('plasmatop: not built yet. Run: npm run build\n');

@@ -5,7 +5,7 @@
   stdenvNoCC,
   installShellFiles,
   makeWrapper,
-  nodejs_24,
+  nodejs_26,
   openssh,
 }:
 assert lib.assertMsg (builtins.pathExists ../dist/cli.js)
@@ -29,7 +29,7 @@ stdenvNoCC.mkDerivation {
     cp -r bin dist package.json $out/lib/plasmatop
     cp -r docs known $out/share/doc/plasmatop
     cp -r share $out/share/plasmatop
-    makeWrapper ${lib.getExe nodejs_24} $out/bin/plasmatop \
+    makeWrapper ${lib.getExe nodejs_26} $out/bin/plasmatop \
       --add-flags $out/lib/plasmatop/bin/plasmatop.js \
       --suffix PATH : ${lib.makeBinPath [ openssh ]}
     installManPage man/plasmatop.1

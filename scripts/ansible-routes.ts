@@ -8,7 +8,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { stringify } from 'yaml';
 
 type Case = { readonly title: string; readonly path: string; readonly files: Record<string, string> };
@@ -171,7 +171,7 @@ const textOf = ([isYaml, drawnGroups]: typeof source extends fc.Arbitrary<infer 
 
 const [count = 40, seed = 1] = process.argv.slice(2).map(Number);
 const site = fc.tuple(fc.array(source, { minLength: 1, maxLength: 2 }), fc.array(varsFile, { maxLength: 6 }));
-const random = fc.sample(fc.noBias(site), { numRuns: count, seed }).map(
+const random = (await fc.sample(fc.noBias(site), { numRuns: count, seed })).map(
   ([sources, more], index): Case => ({
     title: `random ${seed}.${index}`,
     path: sources.length > 1 ? 'site' : 'site/hosts0',

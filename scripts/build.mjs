@@ -94,7 +94,7 @@ const bundle = (input, { plugins, ...output }) =>
     // import.
     resolve: { mainFields: ['module', 'main'] },
     transform: {
-      target: 'node22',
+      target: 'node26',
       define: {
         'process.env.NODE_ENV': '"production"',
         PLASMATOP_VERSION: JSON.stringify(version),

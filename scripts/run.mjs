@@ -1,5 +1,5 @@
-// The npm scripts go through this file. It sets up what is missing, and then runs the named task on a Node that is new
-// enough. This file must run on Node 20 before any package is installed.
+// The npm scripts go through this file. It sets up what is missing, and then runs the named task. It runs before any
+// package is installed.
 import { spawn } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -36,14 +36,17 @@ const [name, ...args] = process.argv.slice(2);
 if (name !== 'build' && !Object.hasOwn(TASKS, name))
   fail(`there is no task "${name}"`, `The tasks are: build, ${Object.keys(TASKS).join(', ')}`);
 
-const node = setUp((node) => {
+setUp(() => {
   if (name === 'build') rmSync(join(root, 'dist'), { recursive: true, force: true });
-  if (!TASKS_WITHOUT_BUILD.includes(name)) buildIfStale(node);
+  if (!TASKS_WITHOUT_BUILD.includes(name)) buildIfStale();
 });
 if (name === 'build') process.exit(0);
 
 const [script, ...firstArgs] = TASKS[name];
-const child = spawn(node, [join(root, script), ...firstArgs, ...args], { stdio: 'inherit', env: toolEnv() });
+const child = spawn(process.execPath, [join(root, script), ...firstArgs, ...args], {
+  stdio: 'inherit',
+  env: toolEnv(),
+});
 // The terminal sends Ctrl-C to both processes, and the child decides what it means.
 process.on('SIGINT', () => {});
 for (const signal of ['SIGTERM', 'SIGHUP']) process.on(signal, () => child.kill(signal));

@@ -1,4 +1,4 @@
-// Helpers that all scripts share. They must run on Node 20 before any package is installed.
+// Helpers that all scripts share. They run before any package is installed.
 import { spawnSync } from 'node:child_process';
 import { closeSync, existsSync, openSync, readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
@@ -19,9 +19,9 @@ export const run = (command, args, options = {}) => {
 };
 
 /** Runs the npm that has started this script, or else the one in the PATH, and returns its exit code. */
-export const runNpm = (args, options = {}, node = process.execPath) => {
+export const runNpm = (args, options = {}) => {
   const npm = process.env.npm_execpath;
-  return npm?.endsWith('.js') ? run(node, [npm, ...args], options) : run('npm', args, options);
+  return npm?.endsWith('.js') ? run(process.execPath, [npm, ...args], options) : run('npm', args, options);
 };
 
 /** Prints a problem with its remedy, and exits with 1. */

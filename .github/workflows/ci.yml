@@ -13,13 +13,8 @@ jobs:
   gate:
     runs-on: ubuntu-latest
     timeout-minutes: 90
-    strategy:
-      fail-fast: false
-      matrix:
-        # Set-up fetches a newer Node for 20. 22.19 is the oldest that it uses as it is.
-        node: ["20", "22.19", "26"]
     container:
-      image: node:${{ matrix.node }}-bookworm
+      image: node:26-bookworm
       # The lab boots hosts with systemd-nspawn. It needs namespaces, and a folder that is not on an overlay.
       options: --privileged --init --volume /var/tmp
     steps:

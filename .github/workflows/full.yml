@@ -34,7 +34,7 @@ jobs:
       matrix:
         job: ${{ fromJSON(needs.list.outputs.jobs) }}
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       # The lab boots hosts with systemd-nspawn. It needs namespaces, and a folder that is not on an overlay.
       options: --privileged --init --volume /var/tmp
     steps:

@@ -11,13 +11,16 @@ permissions:
 
 jobs:
   build:
-    # This image has Node, npm, dpkg-deb and rpmbuild.
+    # This image has dpkg-deb and rpmbuild.
     runs-on: ubuntu-latest
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       - run: npm run release
       - uses: actions/upload-artifact@v6
         with:

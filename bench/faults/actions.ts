@@ -58,7 +58,7 @@ export const measureAction = async (
 ): Promise<Action> => {
   // A failing attempt can take longer than the console needs for its verdict. Wait for two more attempts, so that an
   // outage that the fault has caused is not blamed on the action.
-  for (const ended = attempts.length; attempts.length < ended + 2; ) await sleep(250, undefined, { signal });
+  for (const ended = attempts.length; attempts.length < ended + 2;) await sleep(250, undefined, { signal });
   const before = { isServed: isServed(attempts), damage: await damage() };
   const first = attempts.length;
   let highestDamage = before.damage;

@@ -1,8 +1,8 @@
 // Makes the single executables with Node's `--build-sea`: a Node binary with plasmatop inside, for each architecture.
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fetchNpmCopy, NPM_COPIES } from '../fetch-node.mjs';
 import { fail, root, run } from '../shell.mjs';
+import { fetchNpmCopy, NPM_COPY } from './fetch-node.mjs';
 
 export const ARCHITECTURES = ['x64', 'arm64'];
 
@@ -14,7 +14,7 @@ export const makeExecutables = (work, out) => {
   if (process.platform !== 'linux' || !ARCHITECTURES.includes(process.arch))
     fail('the release cannot be made on this machine', `Use Linux on ${ARCHITECTURES.join(' or ')}.`);
   const nodes = Object.fromEntries(
-    ARCHITECTURES.map((arch) => [arch, fetchNpmCopy(NPM_COPIES.release, arch, join(work, `node-${arch}`))]),
+    ARCHITECTURES.map((arch) => [arch, fetchNpmCopy(NPM_COPY, arch, join(work, `node-${arch}`))]),
   );
   const bundles = readdirSync(join(root, 'dist')).filter((name) => name.endsWith('.js'));
   for (const arch of ARCHITECTURES) {

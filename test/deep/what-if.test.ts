@@ -3,7 +3,7 @@
  * simulated demo cluster into the store until that simulated time.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { World } from '../../src/demo/sim/world.ts';
 import type { Stop, WhatIf } from '../../src/diagnose/what-if/forecast-types.ts';
@@ -125,7 +125,7 @@ describe.each([1, 2, 3, 4, 5])('the forecast for a healthy cluster of %i nodes',
   );
 });
 
-test('the forecast of a stop matches its real effect when other units are already stopped', () => {
+test('the forecast of a stop matches its real effect when other units are already stopped', async () => {
   const earlierStops = fc.array(
     fc.record({
       at: fc.integer({ min: 0, max: 4 }),
@@ -133,7 +133,7 @@ test('the forecast of a stop matches its real effect when other units are alread
     }),
     { minLength: 1, maxLength: 5 },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.integer({ min: 1, max: 5 }),
       earlierStops,

@@ -3,7 +3,7 @@
  * test:deep`.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'vitest';
 
 const QUICK_CASES = 20;

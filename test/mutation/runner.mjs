@@ -2,7 +2,7 @@
 // mutant, which takes seconds, whereas most of these tests take milliseconds.
 import { createHook } from 'node:async_hooks';
 import { globSync, readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { collect } from './collect.mjs';
 
 /** The exhaustive test is left out, because it would run for each surviving mutant. */

@@ -22,7 +22,6 @@ export default {
   ignorePatterns: [
     // Stryker would rewrite tsconfig.json through a compiler API that TypeScript 7 no longer has.
     '/tsconfig.json',
-    '/.node',
     '/coverage',
     '/dist',
     '/release',

@@ -54,7 +54,7 @@ describe('the npm package', () => {
       },
     );
     expect(exitCode).toBe(70);
-    expect(stderr).toContain('needs Node 22.19 or newer, and this is 12.22.12');
+    expect(stderr).toContain('needs Node 26 or newer, and this is 12.22.12');
     expect(stderr).toContain('Install a newer Node, or use the single executable');
   });
 

@@ -2,7 +2,7 @@
  * Properties of the boot progress that hold for every boot and for random facts. A `World` holds a topology, the
  * observations so far and the current time.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { BootProgress } from '../../../src/diagnose/first-boot/boot-types.ts';
 import { bootProgress } from '../../../src/diagnose/first-boot/progress.ts';
@@ -48,8 +48,8 @@ const expectConsistentProgress = (progress: BootProgress): void => {
 };
 
 describe('the boot progress of a random cluster', () => {
-  test('the boot progress of a random cluster has step counts, times and a phase that agree with each other', () => {
-    fc.assert(
+  test('the boot progress of a random cluster has step counts, times and a phase that agree with each other', async () => {
+    await fc.assert(
       fc.property(arbitraryHistories, (history) => {
         for (const world of replayHistory(history, evaluateWorld)) {
           expectConsistentProgress(bootProgress(evaluateWorld(world)));
@@ -132,8 +132,8 @@ describe('a boot without faults', () => {
     stepMs: fc.integer({ min: 700, max: 5000 }),
   });
 
-  test('a boot without faults never loses progress, and ends ready with its real duration', () => {
-    fc.assert(
+  test('a boot without faults never loses progress, and ends ready with its real duration', async () => {
+    await fc.assert(
       fc.property(boots, ({ factors, lags, stepMs }) => {
         let world = worldWithNodes(3);
         const schedules = factors.map((list) => scheduleOf(world, list));

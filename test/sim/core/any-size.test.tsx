@@ -1,5 +1,5 @@
 /** Property tests of the screen layout, with random cluster states, terminal sizes and key commands. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { Command } from '../../../src/state/keys/bindings.ts';
 import { reduce } from '../../../src/state/reduce.ts';
@@ -51,8 +51,8 @@ const renderAndExpectFit = (state: AppState, commands: readonly Command[], colum
   return { lines, state: store.getState() };
 };
 
-it('every view shows the title, the footer and the selected row at any supported terminal size', () => {
-  fc.assert(
+it('every view shows the title, the footer and the selected row at any supported terminal size', async () => {
+  await fc.assert(
     fc.property(
       fc.constantFrom(...STATES),
       fc.array(fc.constantFrom(...COMMANDS), { maxLength: 12 }),
@@ -75,8 +75,8 @@ it('every view shows the title, the footer and the selected row at any supported
   );
 });
 
-it('the restart confirmation is visible on a wide but short terminal', () => {
-  fc.assert(
+it('the restart confirmation is visible on a wide but short terminal', async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 120, max: 200 }), fc.integer({ min: 20, max: 32 }), (columns, rows) => {
       const healthy = sampleStore('healthy').getState();
       const { lines } = renderAndExpectFit(
@@ -91,8 +91,8 @@ it('the restart confirmation is visible on a wide but short terminal', () => {
   );
 });
 
-it('the screen does not overflow a terminal that is too small', () => {
-  fc.assert(
+it('the screen does not overflow a terminal that is too small', async () => {
+  await fc.assert(
     fc.property(
       fc.constantFrom(...STATES),
       fc.integer({ min: 1, max: 50 }),

@@ -3,7 +3,7 @@
  * simulated demo cluster with fault injection; its `wait` takes seconds.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { builtinTopology } from '../../../src/config/topology/builtin.ts';
 import { subjectName } from '../../../src/model/finding.ts';
@@ -37,9 +37,9 @@ const isUnavailable = (service: string, node: string, injected: Faults): boolean
   injected.some(([name, faultNode]) => name === service && faultNode === node) ||
   isMaskedByDependency(service, node, injected);
 
-test('for random crashes, only the crashed instances are reported as causes, and no cause remains after the repair', () => {
+test('for random crashes, only the crashed instances are reported as causes, and no cause remains after the repair', async () => {
   let symptomCount = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(faults, (injected) => {
       const incident = startIncident(3);
       for (const [service, node] of injected) incident.crash(`${service}.service`, [node]);

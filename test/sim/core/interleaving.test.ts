@@ -1,5 +1,5 @@
 /** Checks facts and verdicts when observations of several nodes arrive in any order, late, twice or not at all. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Observation } from '../../../src/model/observation.ts';
 import { reduce } from '../../../src/state/reduce.ts';
@@ -51,11 +51,12 @@ const initialState = ({ world: { topology, inventory, options, nowMs } }: Histor
     timeZone: 0,
   }).getState();
 
-const randomNumbers = (): fc.Arbitrary<fc.Stream<number>> => fc.infiniteStream(fc.nat());
+const randomNumbers = (): fc.Arbitrary<Iterator<number, undefined>> =>
+  fc.iterator(fc.nat(), { minLength: Infinity });
 
 describe('observations of several nodes', () => {
-  test('observations of several nodes give the same facts and verdicts in any order between the nodes and in any batches', () => {
-    fc.assert(
+  test('observations of several nodes give the same facts and verdicts in any order between the nodes and in any batches', async () => {
+    await fc.assert(
       fc.property(arbitraryHistories, randomNumbers(), randomNumbers(), (history, picks, sizes) => {
         const observations = history.batches.flat();
         const endMs = history.world.nowMs + 2000 * history.batches.length;
@@ -72,8 +73,8 @@ describe('observations of several nodes', () => {
     );
   });
 
-  test('when observations are reordered, lost or repeated, the facts reflect the last observation received', () => {
-    fc.assert(
+  test('when observations are reordered, lost or repeated, the facts reflect the last observation received', async () => {
+    await fc.assert(
       fc.property(arbitraryHistories, randomNumbers(), (history, random) => {
         const observations = history.batches.flat().flatMap((observation) => {
           // One in eight observations is lost, and one in eight is duplicated.
@@ -114,8 +115,8 @@ describe('observations of several nodes', () => {
     );
   });
 
-  test('no verdict changes when an ssh state or a snapshot is reported twice', () => {
-    fc.assert(
+  test('no verdict changes when an ssh state or a snapshot is reported twice', async () => {
+    await fc.assert(
       fc.property(arbitraryHistories, (history) => {
         const last = replayHistory(history, evaluateWorld).at(-1);
         if (last === undefined) throw new Error('empty history');

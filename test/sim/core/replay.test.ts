@@ -1,5 +1,5 @@
 /** Tests that replaying a recording of random observations gives the same results as the live console. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { momentsOf } from '../../../src/history/recording/play.ts';
 import { caseCount } from '../../helpers/cases.ts';
@@ -25,8 +25,8 @@ const withTicks = ({ world, batches }: History): readonly Batch[] =>
   });
 
 describe('a replayed recording', () => {
-  test('a replayed recording gives the same states, headline and events as the live console, however it is split into files', () => {
-    fc.assert(
+  test('a replayed recording gives the same states, headline and events as the live console, however it is split into files', async () => {
+    await fc.assert(
       fc.property(arbitraryHistories, fc.subarray([1, 2, 3, 8]), (history, fileStartIndexes) => {
         const { live, files } = recordBatches(history.world, withTicks(history), fileStartIndexes);
         expect(files).toHaveLength(fileStartIndexes.length + 1);
@@ -43,8 +43,8 @@ describe('a replayed recording', () => {
     );
   });
 
-  test('a replayed recording gives the same state after a seek as the live console had at that time', () => {
-    fc.assert(
+  test('a replayed recording gives the same state after a seek as the live console had at that time', async () => {
+    await fc.assert(
       fc.property(arbitraryHistories, fc.nat({ max: 12 }), (history, seekIndex) => {
         const { live, files } = recordBatches(history.world, withTicks(history));
         const liveState = live[seekIndex];

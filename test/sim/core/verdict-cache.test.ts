@@ -2,7 +2,7 @@
  * Tests that the verdict cache, which reuses parts of the previous evaluation, never changes a result. A `World` holds
  * a topology, the observations so far and the current time.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { reasonText } from '../../../src/diagnose/reasons/text.ts';
 import type { Cluster } from '../../../src/model/cluster.ts';
@@ -64,13 +64,13 @@ const cacheChecker = (
 
 test.each(Object.entries(BATCH_FILTERS))(
   'cached and uncached verdicts are equal after an update of %s',
-  (_, filterBatch) => {
+  async (_, filterBatch) => {
     let okCount = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(
         arbitraryHistories,
         fc.array(fc.integer({ min: 0, max: 30_000 }), { minLength: 1, maxLength: 5 }),
-        fc.infiniteStream(fc.integer({ min: 0, max: 3 })),
+        fc.iterator(fc.integer({ min: 0, max: 3 }), { minLength: Infinity }),
         ({ world, batches }, waits, chances) => {
           const chance = () => chances.next().value ?? 0;
           const { evaluateNext, currentWorld } = cacheChecker(world);

@@ -4,7 +4,7 @@
  * assertion.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { isRefusing } from '../../../src/diagnose/health/check-verdict.ts';
 import { joiningServices } from '../../../src/diagnose/health/failed-steps.ts';
@@ -43,8 +43,8 @@ const statesOf = (history: History) =>
 let sample: readonly ReturnType<typeof statesOf>[] | undefined;
 
 /** Runs `check` on every evaluated state of every generated history. The histories are evaluated once, for all properties. */
-const forEveryState = (check: (state: Cluster, world: World) => void): void => {
-  sample ??= fc.sample(arbitraryHistories, caseCount(150)).map(statesOf);
+const forEveryState = async (check: (state: Cluster, world: World) => void): Promise<void> => {
+  sample ??= (await fc.sample(arbitraryHistories, { numRuns: caseCount(150) })).map(statesOf);
   for (const { state, world } of sample.flat()) check(state, world);
 };
 
@@ -55,8 +55,8 @@ const finalWorld = (history: History): World => {
 };
 
 describe('verdicts', () => {
-  test('every instance in the inventory has a verdict, and the verdict counts add up to the number of instances', () => {
-    forEveryState((state, world) => {
+  test('every instance in the inventory has a verdict, and the verdict counts add up to the number of instances', async () => {
+    await forEveryState((state, world) => {
       const expected = world.inventory.nodes.flatMap((node) =>
         node.services.map((name) => instanceId(name, node.name)),
       );
@@ -70,8 +70,8 @@ describe('verdicts', () => {
     });
   });
 
-  test('the verdict of the headline agrees with the verdict of the cluster, and each headline text is one complete line', () => {
-    forEveryState((state) => {
+  test('the verdict of the headline agrees with the verdict of the cluster, and each headline text is one complete line', async () => {
+    await forEveryState((state) => {
       const { sentence, users = '', cause = '' } = state.headline;
       expect(sentence).toMatch(/[.…]$/u);
       for (const line of [sentence, users, cause])
@@ -83,8 +83,8 @@ describe('verdicts', () => {
     });
   });
 
-  test('an instance whose checks all pass is ok, unless its unit is being stopped, keeps crashing or runs twice', () => {
-    forEveryState((state) => {
+  test('an instance whose checks all pass is ok, unless its unit is being stopped, keeps crashing or runs twice', async () => {
+    await forEveryState((state) => {
       for (const instance of state.instances.values()) {
         const allChecksPass = instance.checks.every((check) => check.verdict === 'ok');
         const { unit, reason } = instance;
@@ -121,9 +121,9 @@ const expectRecentStart = ({ reason, unit, node, service }: InstanceState, world
 };
 
 describe('an instance at start-up', () => {
-  test('every instance with the reason systemd-not-asked is unknown, seems unhealthy, and awaits the first snapshot of its node', () => {
+  test('every instance with the reason systemd-not-asked is unknown, seems unhealthy, and awaits the first snapshot of its node', async () => {
     let awaitingCount = 0;
-    forEveryState((state, world) => {
+    await forEveryState((state, world) => {
       const withoutGracePeriod = evaluateWorld({ ...world, options: { ...world.options, firstPollMs: 0 } });
       for (const [id, instance] of state.instances) {
         if (instance.reason?.kind !== 'systemd-not-asked') continue;
@@ -137,9 +137,9 @@ describe('an instance at start-up', () => {
     expect(awaitingCount).toBeGreaterThan(minMatchingCases(3));
   });
 
-  test('every instance with the verdict "starting" has a pending start, or a unit that started within the time limit', () => {
+  test('every instance with the verdict "starting" has a pending start, or a unit that started within the time limit', async () => {
     let recentStartCount = 0;
-    forEveryState((state, world) => {
+    await forEveryState((state, world) => {
       for (const instance of state.instances.values()) {
         if (instance.verdict !== 'starting' || isStartPending(instance, world)) continue;
         expectRecentStart(instance, world);
@@ -159,8 +159,8 @@ describe('blockers', () => {
     return [found?.verdict, found?.blockedBy];
   };
 
-  test('every blocked instance or service names a blocker, and no other instance or service does', () => {
-    forEveryState((state) => {
+  test('every blocked instance or service names a blocker, and no other instance or service does', async () => {
+    await forEveryState((state) => {
       for (const one of [...state.instances.values(), ...state.services.values()]) {
         expect(one.blockedBy !== undefined).toBe(one.verdict === 'blocked');
       }
@@ -170,9 +170,9 @@ describe('blockers', () => {
     });
   });
 
-  test('every chain of blockers ends at an unhealthy instance or service that is not itself blocked', () => {
+  test('every chain of blockers ends at an unhealthy instance or service that is not itself blocked', async () => {
     let chains = 0;
-    forEveryState((state) => {
+    await forEveryState((state) => {
       for (const one of [...state.instances.values(), ...state.services.values()]) {
         let current = one.blockedBy;
         if (current !== undefined) chains += 1;
@@ -189,8 +189,8 @@ describe('blockers', () => {
     expect(chains).toBeGreaterThan(minMatchingCases(50));
   });
 
-  test('a cluster with a blocked instance never has the verdict ok or unknown', () => {
-    forEveryState((state) => {
+  test('a cluster with a blocked instance never has the verdict ok or unknown', async () => {
+    await forEveryState((state) => {
       if (state.counts.blocked > 0) expect(['ok', 'unknown']).not.toContain(state.verdict);
     });
   });
@@ -204,9 +204,9 @@ describe('root causes', () => {
     nowMs - facts.startedAtMs < options.firstPollMs &&
     state.services.get(service)?.quorum?.status === 'unknown';
 
-  test('root causes cover each failing instance once, as a subject or as a symptom', () => {
+  test('root causes cover each failing instance once, as a subject or as a symptom', async () => {
     let symptomCount = 0;
-    forEveryState((state, world) => {
+    await forEveryState((state, world) => {
       const subjects = state.causes.flatMap((cause) => cause.subjects.map(subjectName));
       const symptoms = state.causes.flatMap((cause) => cause.explains);
       expect(new Set(subjects).size, 'a subject twice').toBe(subjects.length);
@@ -227,8 +227,8 @@ describe('root causes', () => {
     expect(symptomCount).toBeGreaterThan(minMatchingCases(200));
   });
 
-  test('root causes have a location, a description and a valid onset interval', () => {
-    forEveryState((state, world) => {
+  test('root causes have a location, a description and a valid onset interval', async () => {
+    await forEveryState((state, world) => {
       for (const cause of state.causes) {
         const { where, changeInterval, sinceMs, subjects, nodes, verdict, kind } = cause;
         expect(where).not.toBe('');
@@ -244,8 +244,8 @@ describe('root causes', () => {
     });
   });
 
-  test('root causes exist whenever the cluster is down or degraded', () => {
-    forEveryState((state, world) => {
+  test('root causes exist whenever the cluster is down or degraded', async () => {
+    await forEveryState((state, world) => {
       if ([...state.services.keys()].some((service) => isQuorumUndecided(service, state, world))) return;
       const isBad = state.verdict === 'down' || state.verdict === 'degraded';
       const faults = state.causes.filter(({ verdict }) => verdict === 'down' || verdict === 'degraded');
@@ -254,9 +254,9 @@ describe('root causes', () => {
     });
   });
 
-  test('root causes do not depend on the order of observations in a batch', () => {
-    fc.assert(
-      fc.property(arbitraryHistories, fc.infiniteStream(fc.nat()), (history, random) => {
+  test('root causes do not depend on the order of observations in a batch', async () => {
+    await fc.assert(
+      fc.property(arbitraryHistories, fc.iterator(fc.nat(), { minLength: Infinity }), (history, random) => {
         const before = replayHistory(history, evaluateWorld).at(-2) ?? history.world;
         const world = { ...before, nowMs: before.nowMs + 2000, previous: evaluateWorld(before) };
         const batch = history.batches.at(-1) ?? [];
@@ -270,8 +270,8 @@ describe('root causes', () => {
     );
   });
 
-  test('root causes keep their object identity when unchanged facts are evaluated again', () => {
-    forEveryState((_state, world) => {
+  test('root causes keep their object identity when unchanged facts are evaluated again', async () => {
+    await forEveryState((_state, world) => {
       const once = evaluateWorld(world);
       const again = evaluateWorld({ ...world, previous: once });
       expect(again.causes).toBe(once.causes);
@@ -283,7 +283,7 @@ describe('root causes', () => {
 });
 
 describe('systemd data', () => {
-  test('every unit marked as stopped with a dependency is inactive and has no job, while its required units are active', () => {
+  test('every unit marked as stopped with a dependency is inactive and has no job, while its required units are active', async () => {
     const times = fc.integer({ min: 900, max: 1000 }).map((seconds) => seconds * 1000);
     const facts = fc.record({
       active: fc.constantFrom('active', 'inactive', 'failed'),
@@ -300,7 +300,7 @@ describe('systemd data', () => {
     if (node === undefined) throw new Error('no node');
     const names = watchedUnits(base.topology, node);
     let leftStoppedCount = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(facts, { minLength: names.length, maxLength: names.length }), (unitStates) => {
         const units = names.map((name, index) => makeUnit(name, unitStates[index]));
         const atMs = silent.nowMs;
@@ -321,9 +321,9 @@ describe('systemd data', () => {
     expect(leftStoppedCount).toBeGreaterThan(minMatchingCases(5));
   });
 
-  test('a first-boot step that failed or was left stopped makes its node and the cluster degraded or worse', () => {
+  test('a first-boot step that failed or was left stopped makes its node and the cluster degraded or worse', async () => {
     let failedStepCount = 0;
-    forEveryState((state) => {
+    await forEveryState((state) => {
       for (const node of state.nodes.values()) {
         if (!node.steps.some((step) => step.state !== 'held')) continue;
         failedStepCount += 1;
@@ -343,8 +343,8 @@ describe('systemd data', () => {
 });
 
 describe('the aggregation of verdicts', () => {
-  test('the cluster or a service is never ok unless all its instances are ok', () => {
-    forEveryState((state) => {
+  test('the cluster or a service is never ok unless all its instances are ok', async () => {
+    await forEveryState((state) => {
       const services = [...state.services.values()].filter((service) => service.instances.length > 0);
       if (state.headline.verdict === 'ok') {
         expect(services.every((service) => service.verdict === 'ok')).toBe(true);
@@ -365,8 +365,8 @@ describe('the aggregation of verdicts', () => {
     });
   });
 
-  test('no service has a better verdict than its quorum', () => {
-    forEveryState((state) => {
+  test('no service has a better verdict than its quorum', async () => {
+    await forEveryState((state) => {
       for (const { quorum, verdict } of state.services.values()) {
         if (quorum === undefined) continue;
         const split = quorum.faults.some((fault) => fault.kind === 'two-leaders');
@@ -377,9 +377,9 @@ describe('the aggregation of verdicts', () => {
     });
   });
 
-  test('every quorum needs a majority, and never counts more votes than expected members', () => {
+  test('every quorum needs a majority, and never counts more votes than expected members', async () => {
     let heldCount = 0;
-    forEveryState((state) => {
+    await forEveryState((state) => {
       for (const quorum of [...state.services.values()].flatMap((service) => service.quorum ?? [])) {
         expect(quorum.needed).toBe(Math.floor(quorum.expected / 2) + 1);
         const unlistedMembers = quorum.expected - quorum.members.length;
@@ -399,9 +399,9 @@ describe('the aggregation of verdicts', () => {
     expect(heldCount).toBeGreaterThan(minMatchingCases(20));
   });
 
-  test('every lost capability is explained by a service that fails everywhere or has lost its quorum', () => {
+  test('every lost capability is explained by a service that fails everywhere or has lost its quorum', async () => {
     const observedStates = new Set<string>();
-    forEveryState((state, world) => {
+    await forEveryState((state, world) => {
       const hasNoData = [...state.nodes.values()].every((node) => !node.reachable);
       for (const capability of state.capabilities) {
         observedStates.add(capability.state);
@@ -440,9 +440,9 @@ describe('the aggregation of verdicts', () => {
     ]);
   });
 
-  test('the instances on an unreachable node have the verdict unknown', () => {
+  test('the instances on an unreachable node have the verdict unknown', async () => {
     let unreachable = 0;
-    forEveryState((state) => {
+    await forEveryState((state) => {
       for (const instance of state.instances.values()) {
         if (state.nodes.get(instance.node)?.reachable !== false) continue;
         unreachable += 1;
@@ -454,8 +454,8 @@ describe('the aggregation of verdicts', () => {
   });
 });
 
-test('the cluster is ok, and its headline says so, when all checks pass', () => {
-  fc.assert(
+test('the cluster is ok, and its headline says so, when all checks pass', async () => {
+  await fc.assert(
     fc.property(arbitraryHistories, fc.integer({ min: 1, max: 3 }), ({ world }, count) => {
       // The leader must be one of the nodes that run the service.
       const isLeader = (node: string, service: string): boolean =>
@@ -477,8 +477,8 @@ test('the cluster is ok, and its headline says so, when all checks pass', () => 
 const observedInstances = ({ instances }: ReturnType<typeof evaluateWorld>) =>
   new Map([...instances].map(([id, instance]) => [id, { ...instance, ...observedCondition(instance) }]));
 
-test('verdicts never improve without new data, and all become unknown in the end', () => {
-  fc.assert(
+test('verdicts never improve without new data, and all become unknown in the end', async () => {
+  await fc.assert(
     fc.property(
       arbitraryHistories,
       fc.array(fc.integer({ min: 1, max: 9000 }), { maxLength: 8 }),
@@ -513,8 +513,8 @@ test('verdicts never improve without new data, and all become unknown in the end
 });
 
 describe('a repeated evaluation', () => {
-  test('a repeated evaluation returns the same objects for the same input', () => {
-    forEveryState((state, world) => {
+  test('a repeated evaluation returns the same objects for the same input', async () => {
+    await forEveryState((state, world) => {
       const again = evaluateWorld({ ...world, previous: state });
       expect(again).toEqual(state);
       expect(again.instances).toBe(state.instances);
@@ -542,8 +542,8 @@ describe('a repeated evaluation', () => {
     expect(after.services).toBe(before.services);
   });
 
-  test('a repeated evaluation keeps the start time of an unchanged verdict', () => {
-    fc.assert(
+  test('a repeated evaluation keeps the start time of an unchanged verdict', async () => {
+    await fc.assert(
       fc.property(arbitraryHistories, (history) => {
         for (const world of replayHistory(history, evaluateWorld)) {
           const state = evaluateWorld(world);
@@ -560,8 +560,8 @@ describe('a repeated evaluation', () => {
 });
 
 describe('events', () => {
-  test('events are numbered in sequence and report every instance whose verdict turns bad', () => {
-    fc.assert(
+  test('events are numbered in sequence and report every instance whose verdict turns bad', async () => {
+    await fc.assert(
       fc.property(arbitraryHistories, (history) => {
         for (const world of replayHistory(history, evaluateWorld)) {
           const state = evaluateWorld(world);
@@ -613,8 +613,8 @@ describe('tree rows', () => {
   const unfoldedRows = (world: World, open: boolean): ReadonlySet<string> =>
     new Set(open ? world.topology.services.map((service) => `service:${service.name}`) : []);
 
-  test('tree rows have unique IDs, and indentation guides that match their depth', () => {
-    fc.assert(
+  test('tree rows have unique IDs, and indentation guides that match their depth', async () => {
+    await fc.assert(
       fc.property(arbitraryHistories, treeOptions, (history, { open, ...options }) => {
         const world = finalWorld(history);
         const rows = rowsOf(world, { ...options, unfolded: unfoldedRows(world, open) });
@@ -625,8 +625,8 @@ describe('tree rows', () => {
     );
   });
 
-  test('tree rows have an order that does not depend on verdicts', () => {
-    fc.assert(
+  test('tree rows have an order that does not depend on verdicts', async () => {
+    await fc.assert(
       fc.property(arbitraryHistories, treeOptions, (history, { open, mode }) => {
         const worlds = replayHistory(history, evaluateWorld);
         const orders = worlds.map((world) =>
@@ -641,8 +641,8 @@ describe('tree rows', () => {
     );
   });
 
-  test('filtering the tree keeps the order of the service rows', () => {
-    fc.assert(
+  test('filtering the tree keeps the order of the service rows', async () => {
+    await fc.assert(
       fc.property(arbitraryHistories, treeOptions, (history, { open: _, ...options }) => {
         const world = finalWorld(history);
         const isDownEverywhere = new Set<string>();
@@ -656,15 +656,15 @@ describe('tree rows', () => {
     );
   });
 
-  test('every cause has a row in the tree that the next-problem key reaches', () => {
-    fc.assert(
+  test('every cause has a row in the tree that the next-problem key reaches', async () => {
+    await fc.assert(
       fc.property(arbitraryHistories, (history) => expectCausesReachable(evaluateWorld(finalWorld(history)))),
       { numRuns: caseCount(200) },
     );
   });
 
-  test('tree rows with a problem are each visited once, in order, by the next-problem key', () => {
-    fc.assert(
+  test('tree rows with a problem are each visited once, in order, by the next-problem key', async () => {
+    await fc.assert(
       fc.property(arbitraryHistories, (history) => {
         const world = finalWorld(history);
         const rows = rowsOf(world, {

@@ -3,7 +3,7 @@
  * generated cases have reached each assertion.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { blockerOf } from '../../../src/commands/wait/conditions.ts';
 import type { Sighting } from '../../../src/commands/wait/failure.ts';
@@ -50,10 +50,10 @@ const withLastRepeated = ({ world, batches }: History): History => {
 };
 
 /** Evaluates every goal on each state of every generated history and passes the result to `check`. */
-const forEachEvaluation = (
+const forEachEvaluation = async (
   check: (cluster: Cluster, goal: WaitGoal, step: GoalEvaluation, index: number) => void,
-): void => {
-  fc.assert(
+): Promise<void> => {
+  await fc.assert(
     fc.property(arbitraryHistories, (history) => {
       const moments = worldsAfterEachBatch(withLastRepeated(history), evaluateWorld).map((world) =>
         evaluateWorld(world),
@@ -72,15 +72,15 @@ const forEachEvaluation = (
 };
 
 describe('a wait goal', () => {
-  test('a wait goal lists each unmet condition as missing', () => {
-    forEachEvaluation((_, __, { conditions, outcome }) => {
+  test('a wait goal lists each unmet condition as missing', async () => {
+    await forEachEvaluation((_, __, { conditions, outcome }) => {
       expect(new Set(outcome.missing)).toEqual(new Set(conditions.filter(({ isMet }) => !isMet)));
     });
   });
 
-  test('whenever a wait goal is met, the cluster or the instances named in the goal are healthy or ready', () => {
+  test('whenever a wait goal is met, the cluster or the instances named in the goal are healthy or ready', async () => {
     let heldCount = 0;
-    forEachEvaluation((cluster, goal, { outcome }) => {
+    await forEachEvaluation((cluster, goal, { outcome }) => {
       if (outcome.kind !== 'met') return;
       heldCount += 1;
       if (goal.title === 'healthy') expect(cluster.verdict).toBe('ok');
@@ -94,9 +94,9 @@ describe('a wait goal', () => {
     expect(heldCount).toBeGreaterThan(0);
   });
 
-  test('whenever a wait goal fails, the reported unit is down in the newest snapshot, with no job or automatic restart pending', () => {
+  test('whenever a wait goal fails, the reported unit is down in the newest snapshot, with no job or automatic restart pending', async () => {
     let failedCount = 0;
-    forEachEvaluation((cluster, _, { outcome }, index) => {
+    await forEachEvaluation((cluster, _, { outcome }, index) => {
       if (outcome.failure === undefined) return;
       failedCount += 1;
       expect(index).toBeGreaterThan(0);
@@ -109,9 +109,9 @@ describe('a wait goal', () => {
     expect(failedCount).toBeGreaterThan(0);
   });
 
-  test('the blocker of an unmet wait goal has a name, and evaluating the same conditions twice reports no change', () => {
+  test('the blocker of an unmet wait goal has a name, and evaluating the same conditions twice reports no change', async () => {
     let blockerCount = 0;
-    forEachEvaluation((cluster, goal, { conditions, outcome }) => {
+    await forEachEvaluation((cluster, goal, { conditions, outcome }) => {
       const changesIn = createChangeFilter();
       changesIn(conditions);
       expect(changesIn(conditions)).toEqual([]);

@@ -1,6 +1,6 @@
 /** Checks properties of the forecast for every stop, in any topology and with any observations. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { builtinTopology } from '../../../src/config/topology/builtin.ts';
 import type { Stop, WhatIf } from '../../../src/diagnose/what-if/forecast-types.ts';
@@ -33,8 +33,8 @@ const possibleStops = ({ inventory, topology }: World): Stop[] => [
 const forecastStop = ({ cluster }: Moment, stop: Stop): WhatIf => whatIf(cluster, stop);
 
 /** Runs `check` for any stop at the end of any generated history. */
-const forAnyStop = (check: (moment: Moment, stop: Stop) => void): void => {
-  fc.assert(
+const forAnyStop = async (check: (moment: Moment, stop: Stop) => void): Promise<void> => {
+  await fc.assert(
     fc.property(arbitraryHistories, fc.nat(), (history, pick) => {
       const world = replayHistory(history, evaluateWorld).at(-1);
       if (world === undefined) throw new Error('empty history');
@@ -82,8 +82,8 @@ const expectDependantsFirst = (units: readonly string[], { topology }: World): v
 };
 
 describe('the forecast of a stop', () => {
-  test('the forecast of a stop improves no capability and no quorum', () => {
-    forAnyStop((moment, stop) => {
+  test('the forecast of a stop improves no capability and no quorum', async () => {
+    await forAnyStop((moment, stop) => {
       const { during } = forecastStop(moment, stop);
       const before = minimumSeverities(moment.cluster);
       for (const [index, rank] of severities(during).entries()) {
@@ -101,8 +101,8 @@ describe('the forecast of a stop', () => {
     });
   });
 
-  test('when a stop would affect no running unit, the forecast leaves the cluster unchanged and has the severity "nothing" or "unseen"', () => {
-    forAnyStop((moment, stop) => {
+  test('when a stop would affect no running unit, the forecast leaves the cluster unchanged and has the severity "nothing" or "unseen"', async () => {
+    await forAnyStop((moment, stop) => {
       const forecast = forecastStop(moment, stop);
       const isNothing = forecast.cascades.length === 0;
       expect(forecast.severity === 'nothing' || forecast.severity === 'unseen').toBe(isNothing);
@@ -110,8 +110,8 @@ describe('the forecast of a stop', () => {
     });
   });
 
-  test('the forecast of a stop is empty when the same stop has already been applied', () => {
-    forAnyStop(({ world, cluster }, stop) => {
+  test('the forecast of a stop is empty when the same stop has already been applied', async () => {
+    await forAnyStop(({ world, cluster }, stop) => {
       const { cascades, during } = forecastStop({ world, cluster }, stop);
       const stoppedUnits = new Set(
         cascades.flatMap(({ node, stops }) => stops.map(({ unit }) => `${unit} ${node}`)),
@@ -139,8 +139,8 @@ describe('the forecast of a stop', () => {
     });
   });
 
-  test('the forecast of a stop of a node or a whole service is at least as bad as a stop of one of its instances', () => {
-    forAnyStop((moment, stop) => {
+  test('the forecast of a stop of a node or a whole service is at least as bad as a stop of one of its instances', async () => {
+    await forAnyStop((moment, stop) => {
       if (stop.kind !== 'instance') return;
       // While nodes are polled again, the current state may be worse than it seems.
       if ([...moment.cluster.instances.values()].some(({ reason }) => reason?.kind === 'rechecking')) return;
@@ -155,8 +155,8 @@ describe('the forecast of a stop', () => {
     });
   });
 
-  test('the forecast of a stop lists each unit to be stopped once, and puts dependants before their dependencies', () => {
-    forAnyStop((moment, stop) => {
+  test('the forecast of a stop lists each unit to be stopped once, and puts dependants before their dependencies', async () => {
+    await forAnyStop((moment, stop) => {
       const { topology } = moment.world;
       for (const { stops, leftDown } of forecastStop(moment, stop).cascades) {
         const units = stops.map(({ unit }) => unit);
@@ -169,8 +169,8 @@ describe('the forecast of a stop', () => {
     });
   });
 
-  test('the forecast of a stop is a complete sentence, which begins with "Safe" exactly when the severity is "safe"', () => {
-    forAnyStop((moment, stop) => {
+  test('the forecast of a stop is a complete sentence, which begins with "Safe" exactly when the severity is "safe"', async () => {
+    await forAnyStop((moment, stop) => {
       const { sentence, severity } = forecastStop(moment, stop);
       expect(sentence).toMatch(/\.$/u);
       expect(sentence).not.toMatch(/undefined|NaN|\n|: \.|No {2}/u);

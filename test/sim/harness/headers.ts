@@ -26,7 +26,7 @@ export const watchHeader = async (
   }: { readonly seconds: number; readonly until?: RegExp; readonly lagMs?: number },
 ) => {
   const headers: (readonly string[])[] = [];
-  for (const endMs = clock.now() + seconds * 1000; clock.now() < endMs; ) {
+  for (const endMs = clock.now() + seconds * 1000; clock.now() < endMs;) {
     const text = screen.text();
     const lines = text.split('\n');
     const tabs = lines.findIndex((line) => line.includes('2 nodes  3 '));

@@ -3,7 +3,7 @@
  * cluster with fault injection; its `wait` takes seconds.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { objectionsSinceConfirmation } from '../../../src/act/plan/compare-plans.ts';
 import { isStepFor, outageCauses } from '../../../src/act/plan/fix-scope.ts';
@@ -270,7 +270,7 @@ const injectFault = (incident: Incident, { kind, service, node }: Fault): void =
   }
 };
 
-it('for random faults, the first action in the next steps is never refused, and can be planned from that list', () => {
+it('for random faults, the first action in the next steps is never refused, and can be planned from that list', async () => {
   const fault = fc.record({
     kind: fc.constantFrom('crash', 'stop', 'kill', 'mask', 'no-ssh', 'unreachable', 'slow'),
     service: fc.constantFrom('chainfire', 'flaredb', 'iam', 'fiberlb'),
@@ -313,7 +313,7 @@ it('for random faults, the first action in the next steps is never refused, and 
       expect(fixPlan.steps[0]?.plan).toMatchObject(first);
     },
   );
-  fc.assert(property, { numRuns: caseCount(150, 10) });
+  await fc.assert(property, { numRuns: caseCount(150, 10) });
   expect(casesWithFix).toBeGreaterThan(minMatchingCases(50));
 });
 

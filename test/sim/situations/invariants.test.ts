@@ -3,7 +3,7 @@
  * injects a named failure. An `Incident` is a simulated demo cluster with fault injection; its `wait` takes seconds.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { plannedSteps } from '../../../src/act/plan/steps.ts';
 import { evaluateCluster } from '../../../src/diagnose/evaluate.ts';
@@ -45,9 +45,9 @@ describe.each(SITUATIONS)('$name', ({ nodes = 3, scenario, injectFaults, causes 
   );
 });
 
-test('two services that fail on one node with different exit codes, or at different times, are two causes', () => {
+test('two services that fail on one node with different exit codes, or at different times, are two causes', async () => {
   const codes = fc.integer({ min: 1, max: 9 });
-  fc.assert(
+  await fc.assert(
     fc.property(codes, codes, fc.constantFrom(0, 4, 30), (first, second, apartSeconds) => {
       fc.pre(first !== second || apartSeconds === 30);
       const { crash, wait, state } = startIncident();

@@ -1,6 +1,6 @@
 /** Tests the layout of the plain-text tables that commands print. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { tableLines } from '../../../src/commands/table-lines.tsx';
 import { caseCount } from '../../helpers/cases.ts';
@@ -20,12 +20,12 @@ describe('a printed table', () => {
     expect(tableLines([[name, 'is long']], { columns: 40 })).toEqual([`${name}  is long`]);
   });
 
-  it('a table with arbitrary cell text prints one line per row and no control characters', () => {
+  it('a table with arbitrary cell text prints one line per row and no control characters', async () => {
     const cell = fc.oneof(
       fc.string({ unit: 'grapheme' }),
       fc.constantFrom('\u001b[31mred', 'a\nb', '\u001b]0;title\u0007', '\u009b2J', '障害', '👩‍👩‍👧', ''),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.tuple(fc.constant('name'), cell, cell), { maxLength: 4 }), (rows) => {
         const lines = tableLines(rows);
         expect(lines).toHaveLength(rows.length);

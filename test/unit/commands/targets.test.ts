@@ -2,7 +2,7 @@
  * Tests how the arguments of an action command and its `--node` flags are resolved to instances, boot steps and nodes.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { readTargets } from '../../../src/commands/targets.ts';
 import { builtinTopology } from '../../../src/config/topology/builtin.ts';
@@ -190,7 +190,7 @@ describe('the target parser', () => {
     expect(parseTargets('restart', ['iam@iam'], [], ambiguousConfig)).toMatchObject({ title: 'iam@iam' });
   });
 
-  it('arbitrary arguments never resolve to an unknown node or to a kind of target that the verb rejects', () => {
+  it('arbitrary arguments never resolve to an unknown node or to a kind of target that the verb rejects', async () => {
     const argument = fc.oneof(
       fc.string(),
       fc
@@ -200,7 +200,7 @@ describe('the target parser', () => {
         )
         .map(([name, nodeSuffix]) => `${name}${nodeSuffix}`),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.constantFrom(...VERBS), fc.array(argument), (verb, targetArgs) => {
         if (!isVerb(verb)) return;
         const result = parseTargets(verb, targetArgs);

@@ -6,7 +6,7 @@ import { chmodSync, chownSync, mkdirSync, mkdtempSync, readFileSync, rmSync, wri
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { applyServiceSettings } from '../../../src/config/check-schedule.ts';
 import { evaluationOptionsOf } from '../../../src/config/evaluation-options.ts';
@@ -895,7 +895,7 @@ describe('a mistake in the configuration file', () => {
 });
 
 describe('arbitrary file content', () => {
-  it('random text in the configuration file never makes the loader throw, and each refusal has a problem with a remedy', () => {
+  it('random text in the configuration file never makes the loader throw, and each refusal has a problem with a remedy', async () => {
     const fragment = fc.oneof(
       fc.constantFrom(
         'nodes',
@@ -925,7 +925,7 @@ describe('arbitrary file content', () => {
       ),
       fc.string({ maxLength: 4 }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fragment, { maxLength: 30 }), (parts) => {
         write('plasmatop.yaml', parts.join(''));
         const loaded = loadConfig(options());

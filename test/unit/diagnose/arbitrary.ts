@@ -1,5 +1,5 @@
 /** Generates random clusters for property tests: topologies with any dependencies, also cycles, and any facts. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { builtinTopology } from '../../../src/config/topology/builtin.ts';
 import { emptyFacts } from '../../../src/facts/fold-facts.ts';
 import type { CheckTarget, Inventory } from '../../../src/model/inventory.ts';

@@ -1,5 +1,5 @@
 /** Simulates whole first boots, polled at random intervals. No verdict on the way may be a fault. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { World as Simulation } from '../../../src/demo/sim/world.ts';
 import type { JsonScalar } from '../../../src/model/checks/check-kind.ts';
@@ -109,9 +109,9 @@ const bootRuns: fc.Arbitrary<BootRun> = fc.record({
   pauses: fc.array(fc.double({ min: 0, max: 1, noNaN: true }), { minLength: 1, maxLength: 40 }),
 });
 
-test('a first boot shows nothing as down, blocked or degraded, and the headline reports the progress', () => {
+test('a first boot shows nothing as down, blocked or degraded, and the headline reports the progress', async () => {
   let startingCount = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(bootRuns, (bootRun) => {
       for (const state of evaluationsDuringBoot(bootRun)) {
         const { counts, headline } = state;

@@ -4,7 +4,7 @@
  * cluster is the built-in PlasmaCloud topology, in which iam requires flaredb, which requires chainfire.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { builtinTopology } from '../../../src/config/topology/builtin.ts';
 import { evaluateCapabilities } from '../../../src/diagnose/impact/capabilities.ts';
@@ -473,9 +473,9 @@ describe('the capabilities, for random instance verdicts', () => {
   ];
   const rank = (one: CapabilityState | undefined): number => WORST_FIRST.indexOf(one?.state ?? 'works');
 
-  test('no capability gets worse when an instance recovers', () => {
+  test('no capability gets worse when an instance recovers', async () => {
     let improvementCount = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(verdictsFor, fc.nat(), fc.nat(), (verdicts, service, node) => {
         const before = evaluateCapabilities(stateOf(verdicts));
         const position = service % verdicts.length;
@@ -496,9 +496,9 @@ describe('the capabilities, for random instance verdicts', () => {
     expect(improvementCount).toBeGreaterThan(minMatchingCases(30));
   });
 
-  test('a capability at risk always has working instances, and a lost capability always has a "lost" impact in the topology', () => {
+  test('a capability at risk always has working instances, and a lost capability always has a "lost" impact in the topology', async () => {
     const coveredStatuses = new Set<CapabilityStatus>();
-    fc.assert(
+    await fc.assert(
       fc.property(verdictsFor, (verdicts) => {
         const state = stateOf(verdicts);
         for (const { id, state: status, because, causes } of evaluateCapabilities(state)) {

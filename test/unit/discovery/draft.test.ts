@@ -2,7 +2,7 @@
  * Tests the draft topology that discovery derives from the output of systemctl and ss. Most tests edit the recorded
  * output of a three-node web shop, in which `plasmatop:NAME` lines separate the sections.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type DiscoveryResult, nodeEntries } from '../../../src/discovery/discovery-result.ts';
 import { draftOf } from '../../../src/discovery/draft.ts';
@@ -356,10 +356,10 @@ describe('the discovery output of a node', () => {
     expect(parseSockets('')).toBeUndefined();
   });
 
-  it('arbitrary text in unit properties yields a valid topology without control characters', () => {
+  it('arbitrary text in unit properties yields a valid topology without control characters', async () => {
     const lines = ['Id=', 'Description=', 'Requires=', 'FragmentPath=/etc/systemd/system/'];
     const randomEdit = fc.tuple(fc.constantFrom(...lines), fc.string({ unit: 'binary' }));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(randomEdit, { maxLength: 8 }), (edits) => {
         const nodes = recordedShopNodes((text) =>
           edits.reduce((all, [key, value], index) => {

@@ -1,5 +1,5 @@
 /** Tests how `applyObservations` accumulates check results and node data into the cluster facts of two nodes. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { applyObservations, emptyFacts, HISTORY_LENGTH } from '../../../src/facts/fold-facts.ts';
 import type { ClusterFacts } from '../../../src/model/cluster.ts';
@@ -166,9 +166,9 @@ describe('the cluster facts', () => {
     expect(history.at(-1)?.atMs).toBe(START_MS + HISTORY_LENGTH + 4);
   });
 
-  test('the cluster facts do not depend on how the results of different checks are interleaved', () => {
+  test('the cluster facts do not depend on how the results of different checks are interleaved', async () => {
     const polls = fc.array(fc.tuple(fc.boolean(), fc.boolean()), { maxLength: 12 });
-    fc.assert(
+    await fc.assert(
       fc.property(polls, (steps) => {
         const observations = steps.map(([isFirstCheck, isPass], index): Observation => {
           const target = isFirstCheck ? firstCheck : secondCheck;
@@ -186,8 +186,8 @@ describe('the cluster facts', () => {
     );
   });
 
-  test('the cluster facts are equal whether observations are applied in one batch or one at a time', () => {
-    fc.assert(
+  test('the cluster facts are equal whether observations are applied in one batch or one at a time', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.boolean(), { maxLength: 8 }), (outcomes) => {
         const observations = outcomes.map((isPass, index) =>
           probeObservation(

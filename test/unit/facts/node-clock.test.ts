@@ -1,5 +1,5 @@
 /** Tests the mapping from local time (`atMs`) to the monotonic clock of a node, and the stored readings behind it. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { applyObservations, emptyFacts, HISTORY_LENGTH } from '../../../src/facts/fold-facts.ts';
 import { nodeTimeAt } from '../../../src/facts/node-clock.ts';
@@ -20,7 +20,7 @@ describe('the time on a node', () => {
     expect(nodeTimeAt([], 400)).toBeUndefined();
   });
 
-  test('a later local time never maps to an earlier time on the node', () => {
+  test('a later local time never maps to an earlier time on the node', async () => {
     const clocks = fc.array(fc.tuple(fc.nat(5000), fc.nat(20_000)), { maxLength: 8 }).map((steps) => {
       let atMs = START_MS;
       let monotonicMs = 1_000_000;
@@ -31,7 +31,7 @@ describe('the time on a node', () => {
       });
     });
     const moment = fc.integer({ min: START_MS - 9000, max: START_MS + 60_000 });
-    fc.assert(
+    await fc.assert(
       fc.property(clocks, moment, moment, (clock, a, b) => {
         const [early, late] = [Math.min(a, b), Math.max(a, b)].map((atMs) => nodeTimeAt(clock, atMs));
         if (clock.length === 0) return;

@@ -2,7 +2,7 @@
  * Tests the buffer that merges the log lines of several nodes. In a batch, `shed` counts lines dropped before
  * delivery.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { appendBatches, droppedLineCount, EMPTY_LOG, evictedRowCount } from '../../../src/logs/buffer.ts';
 import type { LogBatch, LogBuffer, LogEntry, LogRow, NodeClock } from '../../../src/logs/log-types.ts';
@@ -124,8 +124,8 @@ describe('any sequence of log batches', () => {
     { maxLength: 40 },
   );
 
-  it('for any sequence of batches, the log buffer stays ordered and within capacity, and counts the discarded lines', () => {
-    fc.assert(
+  it('for any sequence of batches, the log buffer stays ordered and within capacity, and counts the discarded lines', async () => {
+    await fc.assert(
       fc.property(arrivals, fc.integer({ min: 1, max: 30 }), (batches, capacity) => {
         let buffer = EMPTY_LOG;
         let number = 0;

@@ -2,7 +2,7 @@
  * Tests filtering, searching and formatting in the log view. Priorities are syslog levels (3 error, 7 debug), and
  * `isOnly` hides the lines that do not match the search.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { filterRows, findRow, matchRanges, nextPriority } from '../../../src/logs/filter-rows.ts';
 import type { LogRow } from '../../../src/logs/log-types.ts';
@@ -73,11 +73,11 @@ describe('a log search', () => {
     expect(findRow(rows, 'nothing', 0, 1)).toBeUndefined();
   });
 
-  it('a log search matches an invalid regular expression as literal text, and never throws', () => {
+  it('a log search matches an invalid regular expression as literal text, and never throws', async () => {
     expect(matchRanges('in open(2) failed', 'open(2')).toEqual([[3, 9]]);
     expect(matchRanges('by sshd[123]:', 'sshd[123]')).toEqual([[3, 12]]);
     expect(matchRanges('a != b', 'a != b')).toEqual([[0, 6]]);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.string({ maxLength: 8 }), fc.string(), (search, text) => {
         for (const [start, end] of matchRanges(text, search)) expect(end).toBeGreaterThan(start);
       }),

@@ -2,7 +2,7 @@
  * Tests how systemctl commands are parsed from the journal entries of sudo, and which of them are listed as recent
  * actions of other operators before a restart.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { recentSudoActions, type SentCommands } from '../../../src/act/audit/recent-actions.ts';
 import { parseRecords } from '../../../src/logs/journal-record.ts';
@@ -107,12 +107,12 @@ describe("sudo's log message", () => {
     },
   );
 
-  it('the user, verb and units parsed from a sudo log message never contain unprintable characters', () => {
+  it('the user, verb and units parsed from a sudo log message never contain unprintable characters', async () => {
     const token = fc.oneof(
       fc.string({ unit: 'binary' }),
       fc.constantFrom(' ; ', 'USER=root', 'COMMAND=', '*'),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(token), fc.string({ unit: 'binary' }), (words, user) => {
         const message = `${user} : PWD=/ ; USER=root ; COMMAND=/bin/systemctl restart ${words.join(' ')}`;
         const found = parseMessage(message);

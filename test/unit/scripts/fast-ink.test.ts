@@ -6,7 +6,7 @@
 import { createRequire } from 'node:module';
 import { styledCharsFromTokens, tokenize } from '@alcalzone/ansi-tokenize';
 import { Chalk } from 'chalk';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type stringWidth from 'string-width';
 import { expect, it } from 'vitest';
 import { caseCount } from '../../helpers/cases.ts';
@@ -33,10 +33,10 @@ const line = fc
   .array(fc.tuple(style, fc.string({ unit: character, maxLength: 8 })), { maxLength: 3 })
   .map((parts) => parts.map(([paint, text]) => paint(text)).join(''));
 
-it('the faster replacements of string-width and ansi-tokenize return the same results as the originals', () => {
+it('the faster replacements of string-width and ansi-tokenize return the same results as the originals', async () => {
   const publishedWidth: typeof stringWidth = loadPublished('string-width/index').default;
   const publishedTokens: typeof tokenize = loadPublished('@alcalzone/ansi-tokenize/build/tokenize').tokenize;
-  fc.assert(
+  await fc.assert(
     fc.property(line, (text) => {
       expect(loadStandIn('string-width').default(text)).toBe(publishedWidth(text));
       expect(loadStandIn('tokenize').tokenize(text)).toEqual(publishedTokens(text));
@@ -77,8 +77,8 @@ const frameOf = (
   );
 };
 
-it('the caching replacement of the Ink Output class renders the same frames as the original', () => {
-  fc.assert(
+it('the caching replacement of the Ink Output class renders the same frames as the original', async () => {
+  await fc.assert(
     fc.property(fc.array(write, { maxLength: 6 }), (writes) => {
       for (const count of [...writes.keys(), 0]) {
         const firstWrites = writes.slice(0, count + 1);

@@ -1,6 +1,6 @@
 /** Tests the main reducer on sample stores: observations, the cursor, the view stack, local overload and actions. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Action } from '../../../src/model/action.ts';
 import type { Observation } from '../../../src/model/observation.ts';
@@ -119,9 +119,9 @@ describe('the cursor', () => {
     'pause',
   ];
 
-  it('the cursor is on a row of its view after any commands', () => {
+  it('the cursor is on a row of its view after any commands', async () => {
     const initialState = sampleStore('quorum-lost').getState();
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.constantFrom(...COMMANDS), { maxLength: 40 }), (commands) => {
         let state = initialState;
         for (const command of commands) {

@@ -1,6 +1,6 @@
 /** Property tests for the cursor and the scroll position of a list whose rows come and go. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { cursorIndex, parentOf, scrollToShow } from '../../../src/state/selection.ts';
 
@@ -14,8 +14,8 @@ const ALL_ROW_IDS = services.flatMap((name) => [
 const visibleRowIds = fc.subarray(ALL_ROW_IDS);
 
 describe('the cursor', () => {
-  it('the cursor is always on a row unless the list is empty', () => {
-    fc.assert(
+  it('the cursor is always on a row unless the list is empty', async () => {
+    await fc.assert(
       fc.property(visibleRowIds, fc.constantFrom(...ALL_ROW_IDS), fc.nat(60), (ids, id, index) => {
         const position = cursorIndex(ids, { id, index });
         if (ids.length === 0) return position === -1;
@@ -24,8 +24,8 @@ describe('the cursor', () => {
     );
   });
 
-  it('the cursor stays on its row wherever that row moves', () => {
-    fc.assert(
+  it('the cursor stays on its row wherever that row moves', async () => {
+    await fc.assert(
       fc.property(visibleRowIds, fc.constantFrom(...ALL_ROW_IDS), fc.nat(60), (ids, id, index) => {
         fc.pre(ids.includes(id));
         return ids[cursorIndex(ids, { id, index })] === id;
@@ -33,8 +33,8 @@ describe('the cursor', () => {
     );
   });
 
-  it('when the selected instance row disappears, the cursor moves to the row of the service', () => {
-    fc.assert(
+  it('when the selected instance row disappears, the cursor moves to the row of the service', async () => {
+    await fc.assert(
       fc.property(visibleRowIds, fc.constantFrom(...ALL_ROW_IDS), fc.nat(60), (ids, id, index) => {
         const parent = parentOf(id);
         fc.pre(!ids.includes(id) && parent !== undefined && ids.includes(parent));
@@ -58,8 +58,8 @@ describe('the scroll position', () => {
     fc.nat(40),
   ] as const;
 
-  it('scrollToShow makes the requested row visible, and never scrolls past the end of the list', () => {
-    fc.assert(
+  it('scrollToShow makes the requested row visible, and never scrolls past the end of the list', async () => {
+    await fc.assert(
       fc.property(...scrollCases, (scroll, index, height, rowsBelow) => {
         const count = index + 1 + rowsBelow;
         const top = scrollToShow(scroll, index, height, count);
@@ -71,8 +71,8 @@ describe('the scroll position', () => {
     );
   });
 
-  it('the scroll position does not change when the requested row is already visible', () => {
-    fc.assert(
+  it('the scroll position does not change when the requested row is already visible', async () => {
+    await fc.assert(
       fc.property(...scrollCases, (scroll, index, height, rowsBelow) => {
         const count = index + 1 + rowsBelow;
         const top = scrollToShow(scroll, index, height, count);

@@ -1,5 +1,5 @@
 /** Checks that every row of a confirmation that is longer than the screen can be reached. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { pageOfEntries } from '../../../src/views/confirm/confirmation.ts';
 import type { Entry } from '../../../src/views/confirm/entry.ts';
@@ -8,8 +8,8 @@ const numberedEntries = (length: number): readonly Entry[] =>
   Array.from({ length }, (_, index) => ({ label: '', text: `line ${index}`, tone: 'plain' }));
 
 describe('the pages of a confirmation', () => {
-  it('the pages of a confirmation each fit the available rows, and together show every entry', () => {
-    fc.assert(
+  it('the pages of a confirmation each fit the available rows, and together show every entry', async () => {
+    await fc.assert(
       fc.property(
         fc.nat(30),
         fc.nat(8),

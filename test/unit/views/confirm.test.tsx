@@ -1,6 +1,6 @@
 /** Tests that the confirmation dialog shows the impact, hazards and command before an action can be confirmed. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { frameFor } from '../../../src/hooks/screen/layout.ts';
 import { createTheme } from '../../../src/hooks/screen/theme.ts';
@@ -34,7 +34,7 @@ const openConfirmation = (situation: Situation, commands: readonly Command[]) =>
 describe('a confirmation', () => {
   it.each(['healthy', 'node-lost', 'quorum-lost'] as const)(
     'a confirmation shows the command and the question at any size from 80x24 up: %s',
-    (situation) => {
+    async (situation) => {
       const { state, dialog } = openConfirmation(situation, RESTART_COMMANDS);
       const recent = [
         'alice restarted chainfire@node02 3 min ago: recovered in 6 s',
@@ -44,7 +44,7 @@ describe('a confirmation', () => {
         columns: fc.integer({ min: 80, max: 200 }),
         rows: fc.integer({ min: 24, max: 60 }),
       });
-      fc.assert(
+      await fc.assert(
         fc.property(size, fc.boolean(), ({ columns, rows }, ascii) => {
           const { listRows } = frameFor({ columns, rows });
           const theme = createTheme({ ascii, color: 'none' });
@@ -109,8 +109,8 @@ describe('a confirmation', () => {
     return { screen, runs: runEffects };
   };
 
-  it('a confirmation does not accept Ctrl-Y until every hazard and the command have been displayed', () => {
-    fc.assert(
+  it('a confirmation does not accept Ctrl-Y until every hazard and the command have been displayed', async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 40, max: 100 }),
         fc.integer({ min: 15, max: 30 }),

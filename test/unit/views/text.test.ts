@@ -1,6 +1,6 @@
 /** Tests measuring, clipping and wrapping of text by terminal columns, including wide and combining characters. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import stringWidth from 'string-width';
 import { describe, expect, it } from 'vitest';
 import { clip, clipAtClause, width, wrap } from '../../../src/views/text.ts';
@@ -10,9 +10,9 @@ const mixedWidthText = fc.string({
 });
 
 describe('width', () => {
-  it('returns the same number of terminal columns as the string-width package', () => {
-    fc.assert(fc.property(mixedWidthText, (text) => width(text) === stringWidth(text)));
-    fc.assert(
+  it('returns the same number of terminal columns as the string-width package', async () => {
+    await fc.assert(fc.property(mixedWidthText, (text) => width(text) === stringWidth(text)));
+    await fc.assert(
       fc.property(
         fc.string({ unit: fc.constantFrom(...'az09 ●◐◌◔✖⊘·▸▾❯─│–…▏▁▂▃▄▅▆▇█┌┐└┘├━┄→✓') }),
         (text) => {
@@ -24,14 +24,14 @@ describe('width', () => {
 });
 
 describe('clip', () => {
-  it('never exceeds the given columns', () => {
-    fc.assert(
+  it('never exceeds the given columns', async () => {
+    await fc.assert(
       fc.property(mixedWidthText, fc.nat(30), (text, columns) => width(clip(text, columns)) <= columns),
     );
   });
 
-  it('leaves text that fits unchanged', () => {
-    fc.assert(fc.property(mixedWidthText, (text) => clip(text, width(text)) === text));
+  it('leaves text that fits unchanged', async () => {
+    await fc.assert(fc.property(mixedWidthText, (text) => clip(text, width(text)) === text));
   });
 
   it('ends clipped text with an ellipsis, unless only spaces were removed', () => {
@@ -42,8 +42,8 @@ describe('clip', () => {
 });
 
 describe('wrap', () => {
-  it('keeps every word and makes no line too long', () => {
-    fc.assert(
+  it('keeps every word and makes no line too long', async () => {
+    await fc.assert(
       fc.property(mixedWidthText, fc.integer({ min: 2, max: 30 }), (text, columns) => {
         const lines = wrap(text, columns);
         expect(lines.every((line) => width(line) <= columns)).toBe(true);
@@ -69,9 +69,9 @@ describe('clipAtClause', () => {
     expect(clipAtClause('iam: blocked by flaredb', 16)).toBe('iam: blocked by…');
   });
 
-  it('is never wider than the columns', () => {
+  it('is never wider than the columns', async () => {
     const clauses = fc.array(mixedWidthText).map((parts) => parts.join(', '));
-    fc.assert(
+    await fc.assert(
       fc.property(clauses, fc.nat(30), (text, columns) => width(clipAtClause(text, columns)) <= columns),
     );
   });

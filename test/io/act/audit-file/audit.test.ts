@@ -19,7 +19,7 @@ import {
 } from 'node:fs';
 import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, describe, expect, it } from 'vitest';
 import type { AuditRecord } from '../../../../src/act/audit/records.ts';
 import { auditLine, currentOperator, openAudit, thisProcess } from '../../../../src/act/audit-file/audit.ts';
@@ -385,14 +385,14 @@ describe('a record that must be written once', () => {
 });
 
 describe('an audit line', () => {
-  it('an audit line stays one line of valid JSON, whatever control characters its fields contain', () => {
+  it('an audit line stays one line of valid JSON, whatever control characters its fields contain', async () => {
     const text = fc.string({
       unit: fc.oneof(
         fc.constantFrom('\n', '\r', '\u2028', '\u001b', '"', '\\', '}'),
         fc.constantFrom('a', 'é', '\u0007', '\u009b'),
       ),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(text, text, text, (message, node, name) => {
         const line = auditLine({ ...outcome, message, node }, { name }, thisProcess());
         expect(line.endsWith('\n')).toBe(true);

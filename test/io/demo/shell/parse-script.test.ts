@@ -1,6 +1,6 @@
 /** Compares the demo's shell parser with the quoting of the console and with a real sh. */
 import { execFileSync } from 'node:child_process';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { parseScript } from '../../../../src/demo/shell/parse-script.ts';
 import { remoteCommand, remoteSequence } from '../../../../src/model/text/shell-quote.ts';
@@ -16,8 +16,8 @@ const arbitraryArgument = fc
   .map((each) => each.replaceAll('\0', ''));
 
 describe('parseScript', () => {
-  test('recovers exactly the arguments that remoteSequence quoted', () => {
-    fc.assert(
+  test('recovers exactly the arguments that remoteSequence quoted', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.array(arbitraryArgument, { minLength: 1, maxLength: 4 }), { minLength: 1, maxLength: 4 }),
         (commands) => {
@@ -27,7 +27,7 @@ describe('parseScript', () => {
     );
   });
 
-  test('splits words as a real sh does', () => {
+  test('splits words as a real sh does', async () => {
     const piece = fc.constantFrom(
       'a',
       'b c',
@@ -42,7 +42,7 @@ describe('parseScript', () => {
       "it\\'s",
       '#',
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(piece, { maxLength: 6 }), (pieces) => {
         const line = pieces.join('');
         const parsed = parseScript(`printf "%s\\n" ${line}`);

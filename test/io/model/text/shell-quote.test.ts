@@ -1,7 +1,7 @@
 /** Tests shell quoting and the displayed ssh command lines, using a real /bin/sh to split them again. */
 
 import { execFileSync } from 'node:child_process';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   remoteCommand,
@@ -56,8 +56,8 @@ describe('shellQuote', () => {
     expect(shellQuote('K=V')).toBe("'K=V'");
   });
 
-  it('keeps any words intact in a real /bin/sh', () => {
-    fc.assert(
+  it('keeps any words intact in a real /bin/sh', async () => {
+    await fc.assert(
       fc.property(arbitraryArgv, (argv) => {
         expect(splitWithShell(remoteCommand(argv))).toEqual(argv);
       }),

@@ -1,7 +1,7 @@
 /** Tests the DNS probe against local UDP servers, and its response parser with random bytes. */
 
 import { type Answer, decode, encode, type Packet, TRUNCATED_RESPONSE } from 'dns-packet';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, describe, expect, it } from 'vitest';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import type { CheckTarget } from '../../../../src/model/inventory.ts';
@@ -210,9 +210,9 @@ describe('the DNS probe', () => {
 });
 
 describe('readDnsResponse', () => {
-  it('never throws on random bytes, and never accepts them as the expected address', () => {
+  it('never throws on random bytes, and never accepts them as the expected address', async () => {
     const spec = dnsSpec();
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 120 }), fc.boolean(), (bytes, hasMatchingId) => {
         const message = Buffer.from(bytes);
         if (hasMatchingId && message.length > 1) message.writeUInt16BE(7, 0);
@@ -223,10 +223,10 @@ describe('readDnsResponse', () => {
     );
   });
 
-  it('returns a response or a failure, without throwing, for corrupted messages', () => {
+  it('returns a response or a failure, without throwing, for corrupted messages', async () => {
     const query = encode({ type: 'query', id: 7, questions: [{ type: 'A', name: 'health.local' }] });
     const validResponse = responseTo(query, [aRecord('127.0.0.1')]);
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.nat(validResponse.length - 1),
         fc.integer({ min: 0, max: 255 }),

@@ -139,7 +139,7 @@ describe.skipIf(missingToolReason('sshd') !== undefined)('a check over ssh', () 
     const { prober } = connect(await startSshdConfig());
     const answer: Answer = { type: 'A', name: 'health.local', ttl: 1, data: '127.0.0.1' };
     const { port } = await servers.tcp((socket) =>
-      socket.on('data', (question) => {
+      socket.on('data', (question: Buffer) => {
         const { id = 0, questions = [] } = streamDecode(question);
         const message = streamEncode({ type: 'response', id, questions, answers: [answer] });
         // TCP may deliver a message in parts.

@@ -7,7 +7,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import type { FeedState, Observation, SshState } from '../../../../src/model/observation.ts';
@@ -268,8 +268,8 @@ describe('a feed', () => {
 });
 
 describe('the wait before a feed is opened again', () => {
-  it('the retry delay of a feed is between a second and a minute, and five minutes after a refusal', () => {
-    fc.assert(
+  it('the retry delay of a feed is between a second and a minute, and five minutes after a refusal', async () => {
+    await fc.assert(
       fc.property(fc.nat(), (tries) => {
         const waitMs = feedRetryMs('ended', tries);
         expect(waitMs).toBeGreaterThanOrEqual(1000);

@@ -3,7 +3,7 @@
  * its command runs, and an outcome afterwards.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { matchesAuditFilter, readAudit } from '../../../../src/act/audit/read.ts';
 
@@ -118,7 +118,7 @@ describe('the audit reader', () => {
     expect(entries).toMatchObject([{ end: { outcome: 'succeeded' } }]);
   });
 
-  it('the audit reader never throws and removes control characters, whatever the lines contain', () => {
+  it('the audit reader never throws and removes control characters, whatever the lines contain', async () => {
     const hostileLine = fc.oneof(
       fc.string(),
       fc.json(),
@@ -132,7 +132,7 @@ describe('the audit reader', () => {
         .string({ unit: fc.constantFrom('\u001b', '[', '2', 'J', '\u009b', '\u202e', '\n', 'x') })
         .map((message) => outcomeLine('a', T1, { message, target: message, user: { name: message } })),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(hostileLine), (lines) => {
         const { entries } = readAudit(lines);
         const serialized = JSON.stringify(

@@ -3,7 +3,7 @@
  * cluster, iam requires flaredb, which requires chainfire. Both chainfire and flaredb are Raft groups.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { saferActionText } from '../../../../src/diagnose/steps/alternatives.ts';
 import type { Action, Plan } from '../../../../src/model/action.ts';
@@ -349,8 +349,8 @@ describe('the plan of a restart', () => {
     );
   });
 
-  it('a restart plan forecasts every quorum correctly, whichever members are down', () => {
-    fc.assert(
+  it('a restart plan forecasts every quorum correctly, whichever members are down', async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 7 }).chain((nodes) =>
           fc.record({
@@ -397,9 +397,9 @@ describe('the plan of a restart', () => {
 });
 
 describe('the expected start-up time of several units', () => {
-  it('the expected start time of several units lies between the longest start time of one unit and the sum of all start times', () => {
+  it('the expected start time of several units lies between the longest start time of one unit and the sum of all start times', async () => {
     const allUnits = topology.services.map((service) => service.unit);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.subarray(allUnits, { minLength: 1 }), (units) => {
         const startTimes = units.map(
           (unit) => topology.services.find((service) => service.unit === unit)?.startMs ?? 0,

@@ -3,7 +3,7 @@
  * records, pause and abort.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { actionCountText } from '../../../../src/act/plan/rollout-text.ts';
 import { targetName } from '../../../../src/model/actions/action-name.ts';
@@ -282,7 +282,7 @@ describe('a running rollout', () => {
 describe('a rolling restart of any group', () => {
   it('a rolling restart that needs no typed name never breaks the quorum, whichever member leads and whatever else fails', async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.integer({ min: 3, max: 7 }).chain((nodes) =>
           fc.record({
             nodes: fc.constant(nodes),
@@ -292,7 +292,7 @@ describe('a rolling restart of any group', () => {
             ),
           }),
         ),
-        fc.infiniteStream(fc.nat(99)),
+        fc.iterator(fc.nat(99), { minLength: Infinity }),
         async ({ nodes, dead }, stream) => {
           const nextRandom = (): number => stream.next().value ?? 0;
           const needed = Math.floor(nodes / 2) + 1;

@@ -4,7 +4,7 @@
 
 import xterm from '@xterm/headless';
 import { Chalk } from 'chalk';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { changedCells } from '../../../../src/app/terminal/frame-stream.ts';
 import { clip } from '../../../../src/views/text.ts';
@@ -47,7 +47,7 @@ const cellsAfter = async (...writes: readonly string[]): Promise<readonly string
 describe('changedCells', () => {
   it('produces the same screen as a full redraw, for any sequence of screens', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.array(screen, { minLength: 2, maxLength: 5 }), async (screens) => {
+      fc.property(fc.array(screen, { minLength: 2, maxLength: 5 }), async (screens) => {
         const writes = screens.map((lines, index) => changedCells(screens[index - 1], lines));
         const last = screens.at(-1) ?? [];
         expect(await cellsAfter(...writes)).toEqual(await cellsAfter(last.join('\r\n')));

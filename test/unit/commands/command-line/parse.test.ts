@@ -1,7 +1,7 @@
 /** Tests how the command line is parsed into a command, flags and arguments, and the errors for invalid input. */
 
 import { readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Refusal } from '../../../../src/commands/command.ts';
 import { tokenise } from '../../../../src/commands/command-line/check-arguments.ts';
@@ -206,7 +206,7 @@ describe('the command line parser', () => {
     );
     const trickyTexts = fc.array(trickyText, { minLength: 1, maxLength: 3 });
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         trickyText,
         trickyTexts,
         trickyTexts,
@@ -259,7 +259,7 @@ describe('the command line parser', () => {
       '',
     );
     await fc.assert(
-      fc.asyncProperty(fc.array(argument, { maxLength: 5 }), async (argv) => {
+      fc.property(fc.array(argument, { maxLength: 5 }), async (argv) => {
         const result = await parseCommandLine(['restart', ...argv]).then(
           ({ flags, args }) => ({ flags, args }),
           (error: unknown) => error,
@@ -287,8 +287,6 @@ describe('the command line parser', () => {
   );
 
   it('the parser never crashes on arbitrary arguments', async () => {
-    await fc.assert(
-      fc.asyncProperty(fc.array(fc.string()), async (argv) => (await parseError(...argv)) !== ''),
-    );
+    await fc.assert(fc.property(fc.array(fc.string()), async (argv) => (await parseError(...argv)) !== ''));
   });
 });

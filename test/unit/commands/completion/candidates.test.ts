@@ -3,7 +3,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { completionLines } from '../../../../src/commands/command-line/complete.ts';
 import { COMMANDS, loadCommand } from '../../../../src/commands/command-line/list.ts';
@@ -98,7 +98,7 @@ describe('completion of arbitrary input', () => {
       fc.constantFrom('--for', '--nodes', '--', '-', '--for=', 'restart', 'logs'),
     );
     await fc.assert(
-      fc.asyncProperty(fc.array(argument, { maxLength: 5 }), async (args) => {
+      fc.property(fc.array(argument, { maxLength: 5 }), async (args) => {
         const last = args.join(' ').split(/\s/u).at(-1) ?? '';
         for (const candidate of await candidatesFor(...args)) {
           expect(candidate).toMatch(/^[\w.:@-]+$/u);

@@ -1,6 +1,6 @@
 /** Tests how the value of `plasmatop wait --for` is parsed into a goal. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { readGoal } from '../../../../src/commands/wait/goal.ts';
 import { builtinTopology } from '../../../../src/config/topology/builtin.ts';
@@ -97,8 +97,8 @@ describe('the goal parser', () => {
     expect(goalError('iam', configOf([node('node01')], false))).toBe('accepted');
   });
 
-  it('arbitrary goal text causes no crash and no control characters in the error message', () => {
-    fc.assert(
+  it('arbitrary goal text causes no crash and no control characters in the error message', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: 'binary' }), (text) => {
         expect(goalError(text)).not.toMatch(/[\x00-\x1f\x7f-\x9f]/u);
       }),

@@ -1,6 +1,6 @@
 /** Edits the built-in topology at random. The result is either accepted and usable, or refused with reasons. */
 import { readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { loadTopology } from '../../../../src/config/topology/load.ts';
 import { evaluateCluster } from '../../../../src/diagnose/evaluate.ts';
@@ -74,9 +74,9 @@ const randomEdit: fc.Arbitrary<Edit> = fc.oneof(
   ),
 );
 
-it('a randomly edited topology is either evaluated without an error or refused with printable reasons', () => {
+it('a randomly edited topology is either evaluated without an error or refused with printable reasons', async () => {
   const counts = { accepted: 0, refused: 0 };
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(randomEdit, { minLength: 1, maxLength: 3 }), (edits) => {
       const text = edits.reduce<readonly string[]>((current, change) => change(current), lines).join('\n');
       const loaded = loadTopology({ path: 'any.yaml', text });

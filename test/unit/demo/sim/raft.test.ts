@@ -1,5 +1,5 @@
 /** Tests the elections: one leader with a quorum, none without, two only in a split cluster. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { Raft } from '../../../../src/demo/sim/raft.ts';
 import { nodeNames, seededRandom } from '../worlds.ts';
@@ -55,8 +55,8 @@ describe('a simulated Raft cluster', () => {
     expect(raft.leaders).not.toEqual(['node01']);
   });
 
-  test('under random node failures, a Raft cluster has at most one leader, and no leader without a quorum', () => {
-    fc.assert(
+  test('under random node failures, a Raft cluster has at most one leader, and no leader without a quorum', async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 7 }),
         fc.integer({ min: 1, max: 10_000 }),

@@ -1,5 +1,5 @@
 /** Checks what is always true in the simulated cluster, whatever operators and faults do. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { MULTI_USER } from '../../../../src/demo/sim/unit-definitions.ts';
 import type { World } from '../../../../src/demo/sim/world.ts';
@@ -74,8 +74,8 @@ const checkInvariants = (world: World): void => {
   }
 };
 
-test('random actions and faults never give two leaders or an unmet dependency, and the cluster can always recover', () => {
-  fc.assert(
+test('random actions and faults never give two leaders or an unmet dependency, and the cluster can always recover', async () => {
+  await fc.assert(
     fc.property(
       fc.constantFrom('steady' as const, 'first-boot' as const),
       fc.integer({ min: 1, max: 1_000_000 }),
@@ -120,8 +120,8 @@ test('random actions and faults never give two leaders or an unmet dependency, a
   );
 });
 
-test('the same seed and the same commands give the same journal', () => {
-  fc.assert(
+test('the same seed and the same commands give the same journal', async () => {
+  await fc.assert(
     fc.property(
       fc.integer({ min: 1, max: 1_000_000 }),
       fc.array(operations, { maxLength: 10 }),

@@ -3,7 +3,7 @@
  * nodes, and each node runs the nine services of the built-in topology.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { builtinTopology } from '../../../../src/config/topology/builtin.ts';
 import { evaluateFleet } from '../../../../src/diagnose/fleet/evaluate-fleet.ts';
@@ -262,13 +262,13 @@ describe('the evaluation of a cluster from Prometheus data', () => {
     expect(fleet.sentence).toBe('IAM does not answer on node1-1.');
   });
 
-  it('per-node and aggregated results for the same failures give the same instance counts', () => {
+  it('per-node and aggregated results for the same failures give the same instance counts', async () => {
     const one = fc.tuple(
       fc.constantFrom(...topology.services.map(({ name }) => name)),
       fc.integer({ min: 1, max: 3 }),
       fc.integer({ min: 0, max: 9 }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uniqueArray(one, { selector: String, maxLength: 60 }), (broken) => {
         const named = failedUnitResults(broken);
         const groups = Map.groupBy(

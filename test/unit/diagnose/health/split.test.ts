@@ -4,7 +4,7 @@
  * each check passes unless the test overrides its result.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { countVerdicts } from '../../../../src/diagnose/health/rollup.ts';
 import { remainingSplitText } from '../../../../src/diagnose/health/split.ts';
@@ -40,11 +40,11 @@ const arbitraryMember = fc.record({
   size: fc.constantFrom(5, 5, 5, 4),
 });
 
-test('a member that is one of two leaders or reports a different group size is degraded, although its checks pass', () => {
+test('a member that is one of two leaders or reports a different group size is degraded, although its checks pass', async () => {
   const before = afterPolls(worldWithNodes(5), 3);
   const kinds = new Set<string>();
   const quorumStatuses = new Set<string>();
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(arbitraryMember, { minLength: 5, maxLength: 5 }), (memberReports) => {
       const world = afterPolls(before, 2, (target, atMs) => {
         const report = memberReports[NODES.indexOf(target.node)];

@@ -3,7 +3,7 @@
  * All clusters have three nodes.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { builtinTopology } from '../../../../src/config/topology/builtin.ts';
 import { hasNoUserImpact } from '../../../../src/diagnose/impact/evidence.ts';
@@ -115,10 +115,12 @@ test('forecasts the stop of a replica as harmless, but not the stop of a primary
   expect(Object.fromEntries(harmless)).toEqual({ leader: false, follower: true });
 });
 
-test('"No user impact" implies that no capability is degraded and no failure has spread to other nodes', () => {
+test('"No user impact" implies that no capability is degraded and no failure has spread to other nodes', async () => {
   const topology = builtinTopology();
   const ids = [...evaluateAfter(topology).instances.keys()];
-  const states = fc.sample(fc.subarray(ids, { minLength: 1, maxLength: 4 }), caseCount(100));
+  const states = await fc.sample(fc.subarray(ids, { minLength: 1, maxLength: 4 }), {
+    numRuns: caseCount(100),
+  });
   const claimed = states
     .map((downInstances) => evaluateAfter(topology, refuseConnections(...downInstances)))
     .filter(({ headline }) => pattern`${NO_USER_IMPACT}`.test(headline.users ?? ''));

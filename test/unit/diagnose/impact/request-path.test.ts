@@ -3,7 +3,7 @@
  * hops are copied by hand from the documented request flow.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { evaluateCluster } from '../../../../src/diagnose/evaluate.ts';
 import { type RequestPath, requestPath } from '../../../../src/diagnose/impact/request-path.ts';
@@ -219,9 +219,9 @@ test('does not claim that a create-VM request succeeds while PlasmaVMC is down, 
   expect(requestPath({ ...cluster, topology: { ...cluster.topology, flow } }).sentence).toBe('');
 });
 
-test('for random cluster histories, the summary is one sentence, and no hop after a failed hop is reached', () => {
+test('for random cluster histories, the summary is one sentence, and no hop after a failed hop is reached', async () => {
   const states = new Set<string>();
-  fc.assert(
+  await fc.assert(
     fc.property(arbitraryHistories, (history) => {
       for (const world of replayHistory(history, evaluateWorld)) {
         const path = pathOf(world);

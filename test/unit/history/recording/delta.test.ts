@@ -1,5 +1,5 @@
 /** Tests the deltas between JSON values that keep recordings small, including field names such as `__proto__`. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { applyDelta, deltaOf } from '../../../../src/history/recording/delta.ts';
 import { caseCount } from '../../../helpers/cases.ts';
@@ -17,8 +17,8 @@ const { value } = fc.letrec((tie) => ({
   ),
 }));
 
-test('applying the delta of two JSON values to the first gives the second', () => {
-  fc.assert(
+test('applying the delta of two JSON values to the first gives the second', async () => {
+  await fc.assert(
     fc.property(value, value, (before, after) => {
       const delta = deltaOf(before, after);
       const afterJson = JSON.stringify(after);

@@ -1,6 +1,6 @@
 /** Tests how the terminal is divided: the rows of the frame, and the column widths of the service tree. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { frameFor, MIN_COLUMNS, MIN_ROWS } from '../../../../src/hooks/screen/layout.ts';
 import type { TreeShape } from '../../../../src/views/tree/columns.ts';
@@ -11,8 +11,8 @@ import { sampleInventory } from '../../../helpers/sample-cluster.ts';
 const columns = fc.integer({ min: MIN_COLUMNS, max: 400 });
 
 describe('frameFor', () => {
-  it('assigns every row exactly once', () => {
-    fc.assert(
+  it('assigns every row exactly once', async () => {
+    await fc.assert(
       fc.property(columns, fc.integer({ min: MIN_ROWS, max: 200 }), (width, rows) => {
         const frame = frameFor({ columns: width, rows });
         // The tabs, the column headings, the lower rule and the footer.
@@ -65,8 +65,8 @@ describe('treeColumns', () => {
     ];
   };
 
-  it('fits the terminal, and narrows no column when the terminal gets wider', () => {
-    fc.assert(
+  it('fits the terminal, and narrows no column when the terminal gets wider', async () => {
+    await fc.assert(
       fc.property(treeShapes, fc.integer({ min: MIN_COLUMNS, max: 220 }), (shape, width) => {
         const widths = widthsAt(shape, width);
         expect(widths.reduce((sum, one) => sum + one, 3)).toBeLessThanOrEqual(width);

@@ -1,5 +1,5 @@
 /** Tests the formatting of ages, elapsed times, latencies, clock times, plurals and lists. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   formatAge,
@@ -78,8 +78,8 @@ describe('formatting', () => {
     expect(sentenceList(['a', 'b', 'c'])).toBe('a, b and c');
   });
 
-  it('formatAge gives every age within a century a unit and at most 8 characters', () => {
-    fc.assert(
+  it('formatAge gives every age within a century a unit and at most 8 characters', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 0, max: 100 * 365 * 86_400_000 }), (ms) => {
         expect(formatAge(ms)).toMatch(/^\d+ [smhd]$/);
         expect(formatAge(ms).length).toBeLessThanOrEqual(8);

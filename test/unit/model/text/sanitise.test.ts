@@ -1,5 +1,5 @@
 /** Tests the removal of terminal escape sequences and invisible characters from untrusted text. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { sanitiseBlock, sanitiseLine } from '../../../../src/model/text/sanitise.ts';
 
@@ -61,8 +61,8 @@ describe('sanitiseLine', () => {
     expect(sanitiseLine('x'.repeat(5_000_000), 10)).toHaveLength(10);
   });
 
-  it('removes every dangerous character', () => {
-    fc.assert(
+  it('removes every dangerous character', async () => {
+    await fc.assert(
       fc.property(hostileText, fc.integer({ min: 1, max: 60 }), (text, max) => {
         const clean = sanitiseLine(text, max);
         expect(clean).not.toMatch(DANGEROUS_CHARACTER);
@@ -73,8 +73,10 @@ describe('sanitiseLine', () => {
     );
   });
 
-  it('changes nothing when it is applied again', () => {
-    fc.assert(fc.property(hostileText, (text) => sanitiseLine(sanitiseLine(text)) === sanitiseLine(text)));
+  it('changes nothing when it is applied again', async () => {
+    await fc.assert(
+      fc.property(hostileText, (text) => sanitiseLine(sanitiseLine(text)) === sanitiseLine(text)),
+    );
   });
 });
 
@@ -97,8 +99,8 @@ describe('sanitiseBlock', () => {
     expect(sanitiseBlock('{\r\n\t"a": 1\n}')).toBe('{\n  "a": 1\n}');
   });
 
-  it('removes every dangerous character except line feeds', () => {
-    fc.assert(
+  it('removes every dangerous character except line feeds', async () => {
+    await fc.assert(
       fc.property(hostileText, (text) => {
         const clean = sanitiseBlock(text, 200);
         expect(clean).not.toMatch(DANGEROUS_CHARACTER);

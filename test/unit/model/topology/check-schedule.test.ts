@@ -3,7 +3,7 @@
  * two consecutive failures (`fall`) mark it as down.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { isFirstPollComplete } from '../../../../src/commands/live.ts';
 import { builtinTopology } from '../../../../src/config/topology/builtin.ts';
@@ -165,8 +165,8 @@ describe('a check with a longer interval', () => {
   });
 });
 
-test('cached verdicts equal newly computed ones, whatever the check schedules', () => {
-  fc.assert(
+test('cached verdicts equal newly computed ones, whatever the check schedules', async () => {
+  await fc.assert(
     fc.property(
       fc.array(
         fc.record({ intervalMs: fc.constantFrom(200, 2000, 9000), fall: fc.integer({ min: 1, max: 4 }) }),

@@ -1,5 +1,5 @@
 /** Checks the dependencies between services: known answers for PlasmaCloud, and properties of any topology. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { builtinTopology } from '../../../../src/config/topology/builtin.ts';
 import type { ClusterNode, Inventory } from '../../../../src/model/inventory.ts';
@@ -135,8 +135,8 @@ describe('the PlasmaCloud topology', () => {
 });
 
 describe('any topology', () => {
-  it('in any topology, requiredBy lists exactly the services that require a given unit directly or transitively', () => {
-    fc.assert(
+  it('in any topology, requiredBy lists exactly the services that require a given unit directly or transitively', async () => {
+    await fc.assert(
       fc.property(topologies(false), (topology) => {
         for (const { name, unit } of topology.services) {
           const expectedUnits = topology.services
@@ -154,8 +154,8 @@ describe('any topology', () => {
     );
   });
 
-  it('in any acyclic topology, requiredBy lists each indirect dependent after a unit that the dependent requires', () => {
-    fc.assert(
+  it('in any acyclic topology, requiredBy lists each indirect dependent after a unit that the dependent requires', async () => {
+    await fc.assert(
       fc.property(topologies(true), (topology) => {
         for (const { unit } of topology.services) {
           const listedUnits = [unit];
@@ -171,8 +171,8 @@ describe('any topology', () => {
     );
   });
 
-  it('in any topology, A is a dependent of B exactly when B is a dependency of A', () => {
-    fc.assert(
+  it('in any topology, A is a dependent of B exactly when B is a dependency of A', async () => {
+    await fc.assert(
       fc.property(topologies(false), (topology) => {
         const edges = (neighboursOf: typeof dependenciesOf, isReversed: boolean): string[] =>
           topology.services
@@ -188,8 +188,8 @@ describe('any topology', () => {
     );
   });
 
-  it('the dependency tree of any topology contains every service once and every dependency, even with cycles', () => {
-    fc.assert(
+  it('the dependency tree of any topology contains every service once and every dependency, even with cycles', async () => {
+    await fc.assert(
       fc.property(topologies(false), (topology) => {
         const treeNodes = flatten(dependencyForest(topology));
         expect(treeNodes.map(({ node }) => node.service).toSorted()).toEqual(
@@ -203,8 +203,8 @@ describe('any topology', () => {
     );
   });
 
-  it('the tree of an acyclic topology places each service below its strongest dependency, and below the deepest dependency in a tie', () => {
-    fc.assert(
+  it('the tree of an acyclic topology places each service below its strongest dependency, and below the deepest dependency in a tie', async () => {
+    await fc.assert(
       fc.property(topologies(true), (topology) => {
         const treeNodes = flatten(dependencyForest(topology));
         const depthOf = (name: string): number =>
@@ -286,9 +286,9 @@ describe('the checks of an inventory', () => {
     expect(target).toMatchObject({ host: 'n1.example', port: 8080, serverName: 'n1.example' });
   });
 
-  it('each check of each service on each node gets a unique id', () => {
+  it('each check of each service on each node gets a unique id', async () => {
     const names = plasmacloud.services.map((entry) => entry.name);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.subarray(names), { maxLength: 6 }), (choices) => {
         const nodes = choices.map((services, index) => node(`n${index}`, { services }));
         const targets = expectedTargets(plasmacloud, inventory(...nodes));

@@ -1,5 +1,5 @@
 /** Tests how network errors, TLS errors and timeouts become check failures with a kind and a printable detail. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { failureOf, overdueFailure, probeFailure } from '../../../../src/observe/checks/failure.ts';
 
@@ -58,13 +58,13 @@ describe('failureOf', () => {
     expect(failureOf(raw)).toEqual({ kind: 'protocol', detail: 'broken TLS: tlsv1 alert internal error' });
   });
 
-  it('returns one short line without control characters for anything thrown', () => {
+  it('returns one short line without control characters for anything thrown', async () => {
     const thrown = fc.oneof(
       fc.anything(),
       fc.string({ unit: 'binary' }).map((message) => new Error(message)),
       fc.string().map((code) => errorWithCode(code)),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(thrown, (value) => {
         const { detail } = failureOf(value);
         expect(detail.length).toBeLessThanOrEqual(200);

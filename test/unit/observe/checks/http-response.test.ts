@@ -1,5 +1,5 @@
 /** Tests how an HTTP health check reads a response: its status, and a body of JSON, Prometheus metrics or CSV. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   BODY_KEPT_CHARS,
@@ -77,8 +77,8 @@ describe('scalarFields', () => {
     expect(Object.hasOwn(fields, 'absent')).toBe(false);
   });
 
-  it('returns a limited number of short fields without control characters for any object', () => {
-    fc.assert(
+  it('returns a limited number of short fields without control characters for any object', async () => {
+    await fc.assert(
       fc.property(fc.dictionary(fc.string({ unit: 'binary' }), fc.jsonValue()), (value) => {
         const fields = scalarFields(value);
         expect(Object.keys(fields).length).toBeLessThanOrEqual(32);
@@ -177,9 +177,9 @@ describe('readReply', () => {
     ).toBeUndefined();
   });
 
-  it('passes only a JSON object with the expected status, and never throws', () => {
+  it('passes only a JSON object with the expected status, and never throws', async () => {
     const spec = jsonSpec();
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.oneof(fc.uint8Array({ maxLength: 300 }), fc.json().map(bytes)),
         fc.integer({ min: 200, max: 599 }),

@@ -1,5 +1,5 @@
 /** Tests the bounded buffer that turns the byte stream of `journalctl -o json` into log entries. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { createJournalIntake, type JournalIntake } from '../../../../src/observe/journal/journal-intake.ts';
 
@@ -19,9 +19,9 @@ const drainTexts = (intake: JournalIntake): readonly string[] =>
   intake.drain().entries.map((entry) => entry.line.text);
 
 describe('the journal stream buffer', () => {
-  it('the journal buffer reassembles lines that arrive in chunks, even if a chunk ends within a character', () => {
+  it('the journal buffer reassembles lines that arrive in chunks, even if a chunk ends within a character', async () => {
     const bytes = Buffer.from(lines(0, 20));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.integer({ min: 1, max: 200 }), { minLength: 1 }), (sizes) => {
         const intake = createJournalIntake(UNITS, { linesPerUnit: () => 50 });
         let offset = 0;
@@ -106,8 +106,8 @@ describe('the journal stream buffer', () => {
     expect(intake.drain()).toMatchObject({ dropped: 0, entries: { length: 50 } });
   });
 
-  it('the journal buffer accepts arbitrary bytes and delivers no lines of unwatched units', () => {
-    fc.assert(
+  it('the journal buffer accepts arbitrary bytes and delivers no lines of unwatched units', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.oneof(fc.uint8Array({ maxLength: 300 }), fc.nat(99))), (chunks) => {
         const intake = createJournalIntake(UNITS, { linesPerUnit: () => 50 });
         for (const chunk of chunks) {

@@ -1,7 +1,7 @@
 /** Tests the parser for lines of `journalctl -o json`, with recorded, hand-built and random input. */
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parseJournalLine, unitOfRawLine } from '../../../../src/observe/journal/journal-line.ts';
 
@@ -124,13 +124,13 @@ describe('a line of journalctl -o json', () => {
     expect(parseJournalLine(`\u001b[m${line({})}`, UNITS)?.line.text).toBe('hello');
   });
 
-  it('the journal line parser never throws on arbitrary input, and returns text without control characters', () => {
+  it('the journal line parser never throws on arbitrary input, and returns text without control characters', async () => {
     const value = fc.oneof(fc.string({ unit: 'binary' }), fc.jsonValue(), fc.array(fc.nat(300)));
     const fields = fc.dictionary(
       fc.constantFrom('MESSAGE', 'PRIORITY', '_SYSTEMD_UNIT', 'UNIT', '_PID', '_UID', 'JOB_ID', '__CURSOR'),
       value,
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fields, fc.constantFrom(...UNITS), (randomFields, unit) => {
         const entry = parseJournalLine(line({ ...randomFields, _SYSTEMD_UNIT: unit }), UNITS);
         if (entry === undefined) return;
@@ -140,7 +140,7 @@ describe('a line of journalctl -o json', () => {
         expect([0, 1, 2, 3, 4, 5, 6, 7]).toContain(entry.line.priority);
       }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.string({ unit: 'binary' }), (noise) => {
         expect(parseJournalLine(noise, UNITS)).toBeUndefined();
       }),

@@ -2,7 +2,7 @@
  * Tests `delayAfter(intervalMs, failures, random)`, the delay before the next poll, with jitter and exponential
  * backoff.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { BACKOFF_CAP_MS, delayAfter } from '../../../../src/observe/poll/poller.ts';
 
@@ -10,8 +10,8 @@ const interval = fc.integer({ min: 100, max: 60_000 });
 const randomFraction = fc.double({ min: 0, max: 1, maxExcluded: true, noNaN: true });
 
 describe('delayAfter', () => {
-  it('stays within ten percent of the interval while failures are few', () => {
-    fc.assert(
+  it('stays within ten percent of the interval while failures are few', async () => {
+    await fc.assert(
       fc.property(
         interval,
         fc.integer({ min: 0, max: 2 }),
@@ -25,8 +25,8 @@ describe('delayAfter', () => {
     );
   });
 
-  it('never exceeds the cap, unless the interval itself does', () => {
-    fc.assert(
+  it('never exceeds the cap, unless the interval itself does', async () => {
+    await fc.assert(
       fc.property(interval, fc.nat(10_000), randomFraction, (intervalMs, failures, random) => {
         expect(delayAfter(intervalMs, failures, random)).toBeLessThanOrEqual(
           Math.max(BACKOFF_CAP_MS, intervalMs * 1.1) + 1e-6,
@@ -35,8 +35,8 @@ describe('delayAfter', () => {
     );
   });
 
-  it('never shrinks as failures add up', () => {
-    fc.assert(
+  it('never shrinks as failures add up', async () => {
+    await fc.assert(
       fc.property(interval, fc.nat(100), randomFraction, (intervalMs, failures, random) => {
         expect(delayAfter(intervalMs, failures + 1, random)).toBeGreaterThanOrEqual(
           delayAfter(intervalMs, failures, random),

@@ -1,6 +1,6 @@
 /** Tests how the error output of the OpenSSH client is classified into kinds of connection failure. */
 import { readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { sshFailureText } from '../../../../src/diagnose/reasons/ssh-text.ts';
 import type { SshFailureKind } from '../../../../src/model/observation.ts';
@@ -97,11 +97,11 @@ describe('classifyConnection', () => {
     expect(classifyConnection(text).atJump).toBeUndefined();
   });
 
-  it('removes control characters from any message', () => {
+  it('removes control characters from any message', async () => {
     expect(classifyConnection('\u001b]52;c;AAAA\u0007root@x: Permission denied (publickey).').detail).toBe(
       '·root@x: Permission denied (publickey).',
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.string({ unit: 'binary' }), (text) => {
         const { detail, remedy } = classifyConnection(text);
         expect(`${detail}${remedy}`).not.toMatch(/[\u0000-\u001f\u007f-\u009f]/u);

@@ -2,7 +2,7 @@
  * Tests the D-Bus client that subscribes to the signals of systemd, with recorded and hand-built messages. `:1.0` is
  * the bus name of systemd.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { BusClient, BusRefusal } from '../../../../src/observe/systemd/bus-client.ts';
 import {
@@ -94,13 +94,13 @@ describe('a client of the system bus', () => {
     ).toBe(true);
   });
 
-  it('the bus client reads the signals of a real systemd however the bytes are split', () => {
+  it('the bus client reads the signals of a real systemd however the bytes are split', async () => {
     const bytes = recordedBusBytes('dependency');
     const unsplit = createClient();
     unsplit.client.feed(bytes);
     expect(unsplit.subscriptionCount()).toBe(1);
     expect(unsplit.signals).toHaveLength(99);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.integer({ min: 1, max: 4000 }), { minLength: 1, maxLength: 10 }), (sizes) => {
         const { client, signals } = createClient();
         for (let offset = 0, index = 0; offset < bytes.length; index++) {
@@ -204,9 +204,9 @@ describe('a client of the system bus', () => {
     expect(() => client.feed(refusal)).toThrow(new BusRefusal(`Subscribe: ${errorName}`));
   });
 
-  it('corrupted bytes from a node make the bus client throw no error other than DbusError', () => {
+  it('corrupted bytes from a node make the bus client throw no error other than DbusError', async () => {
     const bytes = recordedBusBytes('dependency');
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(fc.tuple(fc.nat({ max: 8000 }), fc.nat({ max: 255 })), { minLength: 1, maxLength: 12 }),
         fc.boolean(),

@@ -1,5 +1,5 @@
 /** Tests how unit properties from D-Bus signals are converted and applied to the known facts of a unit. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
 import { UNIT_PROPERTIES, withProperties } from '../../../../src/observe/systemd/unit-facts.ts';
@@ -74,9 +74,9 @@ describe('properties from the bus', () => {
     );
   });
 
-  it('D-Bus properties cannot change the name of a unit or add escape characters to its facts', () => {
+  it('D-Bus properties cannot change the name of a unit or add escape characters to its facts', async () => {
     const name = fc.constantFrom('Id', ...Object.values(UNIT_PROPERTIES).map(([property]) => property));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.tuple(name, fc.string({ unit: 'binary' }))), (entries) => {
         const facts = withProperties(runningUnit, new Map(entries));
         expect(facts.unit).toBe('chainfire.service');

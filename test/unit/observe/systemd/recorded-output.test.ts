@@ -3,7 +3,7 @@
  * and with odd values.
  */
 import { readdirSync, readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
 import { linesOf } from '../../../../src/observe/collect/parts.ts';
@@ -92,8 +92,8 @@ const withNoise = (text: string, noise: readonly (readonly [number, string])[]):
 };
 
 describe('systemctl show outputs with noise lines', () => {
-  it('parseShow returns no wrong value, wherever noise is inserted or the text is truncated', () => {
-    fc.assert(
+  it('parseShow returns no wrong value, wherever noise is inserted or the text is truncated', async () => {
+    await fc.assert(
       fc.property(
         fc.constantFrom(...unitFixtures),
         randomNoise,
@@ -111,8 +111,8 @@ describe('systemctl show outputs with noise lines', () => {
     );
   });
 
-  it('non-empty noise lines in the output of systemctl show do not change the parsed units', () => {
-    fc.assert(
+  it('non-empty noise lines in the output of systemctl show do not change the parsed units', async () => {
+    await fc.assert(
       fc.property(
         fc.constantFrom(...unitFixtures),
         randomNoise.map((noise) => noise.filter(([, line]) => line !== '')),
@@ -133,7 +133,7 @@ describe('systemctl show outputs with noise lines', () => {
     }
   });
 
-  it('parseShow returns no control characters or non-finite numbers, whatever the property values', () => {
+  it('parseShow returns no control characters or non-finite numbers, whatever the property values', async () => {
     const value = fc.oneof(
       fc.string({ unit: 'binary' }).map((text) => text.replaceAll('\n', '')),
       fc.constantFrom('', '0', 'n/a', '[not set]', 'infinity', '18446744073709551615', '-1', '1e308', 'NaN'),
@@ -141,7 +141,7 @@ describe('systemctl show outputs with noise lines', () => {
       fc.constant('9'.repeat(500)),
       fc.constant('\u001b]0;owned\u0007\u001b[2J\u202e'),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.constantFrom(...unitFixtures),
         fc.array(fc.tuple(fc.nat(400), value)),
@@ -159,8 +159,8 @@ describe('systemctl show outputs with noise lines', () => {
 });
 
 describe('a recorded list of jobs', () => {
-  it('a list of systemd jobs is read correctly despite noise and CRLF', () => {
-    fc.assert(
+  it('a list of systemd jobs is read correctly despite noise and CRLF', async () => {
+    await fc.assert(
       fc.property(fc.constantFrom(...jobFixtures), randomNoise, fc.boolean(), (name, noise, crlf) => {
         const text = withNoise(readFixture(name), noise);
         expect(jobSummary(crlf ? text.replaceAll('\n', '\r\n') : text)).toEqual(manifest[name]?.jobs);
@@ -183,8 +183,8 @@ describe('a recorded list of jobs', () => {
     ]);
   });
 
-  it('parseJobs never throws on random text, and returns unit names without control characters', () => {
-    fc.assert(
+  it('parseJobs never throws on random text, and returns unit names without control characters', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.string({ unit: 'binary' })), fc.string({ unit: 'binary' }), (lines, name) => {
         const jobs = parseJobs([...lines, `1 ${name}.service start waiting`]) ?? [];
         for (const { unit } of jobs) expect(unit).not.toMatch(/[\u0000-\u001f\u007f-\u009f]/u);

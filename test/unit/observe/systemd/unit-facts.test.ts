@@ -1,6 +1,6 @@
 /** Tests the parser of `systemctl show`, with output recorded from systemd 252 and with malformed variants of it. */
 import { readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
 import { pairsIn, parseFields, raw, repeated, spanMs } from '../../../../src/observe/systemd/properties.ts';
@@ -164,9 +164,9 @@ describe('parseShow on malformed output', () => {
     expect(unit?.statusText).toMatch(/^a[^\u2028]b$/u);
   });
 
-  it('parseShow returns no false facts if the text is cut anywhere', () => {
+  it('parseShow returns no false facts if the text is cut anywhere', async () => {
     const allUnits = parseShow(text);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(text.length), (length) => {
         const facts = parseShow(text.slice(0, length));
         expect(facts.length).toBeLessThanOrEqual(allUnits.length);
@@ -188,8 +188,8 @@ describe('parseShow on malformed output', () => {
     ]);
   });
 
-  it('parseShow never throws when random text surrounds the output', () => {
-    fc.assert(
+  it('parseShow never throws when random text surrounds the output', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: 'binary' }), (noise) => void parseShow(`${noise}\n${text}${noise}`)),
     );
   });

@@ -2,7 +2,7 @@
  * Tests how D-Bus signals of systemd become observations about units. `take` buffers a signal and returns whether it
  * is relevant, and `drain(atMs, knownFacts)` returns the observations. Signals are recorded or hand-built.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Observation, UnitFacts } from '../../../../src/model/observation.ts';
 import {
@@ -132,10 +132,10 @@ describe('signals of a real systemd', () => {
     expect(states.get('chainfire.service')).toContain('activating/auto-restart');
   });
 
-  it('processing signals in batches yields the same final unit facts as processing each signal alone, with far fewer observations', () => {
+  it('processing signals in batches yields the same final unit facts as processing each signal alone, with far fewer observations', async () => {
     for (const name of ['stop-start', 'dependency'] as const) {
       const often = replay(name, 1);
-      fc.assert(
+      await fc.assert(
         fc.property(fc.integer({ min: 2, max: 500 }), (drainEvery) => {
           const seldom = replay(name, drainEvery);
           expect(seldom.facts).toEqual(often.facts);
@@ -263,7 +263,7 @@ describe('unit signals', () => {
     expect(JSON.stringify(observations)).toContain('19999');
   });
 
-  it('a signal with a malformed body changes no unit facts', () => {
+  it('a signal with a malformed body changes no unit facts', async () => {
     const signals = new UnitSignals('node02', ['chainfire.service']);
     const value = fc.oneof(
       fc.tuple(fc.constant('u'), fc.nat()),
@@ -276,7 +276,7 @@ describe('unit signals', () => {
       interface: 'org.freedesktop.DBus.Properties',
       member: 'PropertiesChanged',
     };
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(value, { minLength: 1, maxLength: 4 }), (values) => {
         signals.take(
           signal(

@@ -1,5 +1,5 @@
 /** Decodes what a terminal sends into keys, even if it arrives in parts with pauses between them. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { createDecoder, type Keys } from '../../../../src/state/keys/decode.ts';
 import { caseCount } from '../../../helpers/cases.ts';
@@ -79,8 +79,8 @@ describe('a key that arrives in parts', () => {
     ...[`${ESC}[200~rm -rf ry\r${ESC}[201~`, `${ESC}]11;rgb:1e1e/1e1e/1e1e\u0007`, `${ESC}[27;5;121~`],
   ];
 
-  it('an escape sequence that arrives in parts less than 2 s apart is decoded like the whole sequence', () => {
-    fc.assert(
+  it('an escape sequence that arrives in parts less than 2 s apart is decoded like the whole sequence', async () => {
+    await fc.assert(
       fc.property(
         fc.constantFrom(...sequences),
         fc.array(fc.nat(30), { maxLength: 6 }),

@@ -3,7 +3,7 @@
  * Esc always leads back to the home view.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { planRequest } from '../../../../src/act/rollout/fix.ts';
 import { pendingQuietWait, planOf } from '../../../../src/state/dialog.ts';
@@ -229,8 +229,8 @@ const expectConfirmed = (
 };
 
 describe('random key sequences', () => {
-  it('random key sequences plan and run nothing in read-only mode', () => {
-    fc.assert(
+  it('random key sequences plan and run nothing in read-only mode', async () => {
+    await fc.assert(
       fc.property(situation, inputs, fc.boolean(), (initialSituation, inputList, needsReason) => {
         const { sendInput, effectLog } = createConsole(initialSituation, { readOnly: true, needsReason });
         for (const one of inputList) sendInput(one);
@@ -243,9 +243,9 @@ describe('random key sequences', () => {
     );
   });
 
-  it('random key sequences never run an action unless its dialog was filled in and confirmed with Ctrl-Y', () => {
+  it('random key sequences never run an action unless its dialog was filled in and confirmed with Ctrl-Y', async () => {
     let runCount = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(situation, inputs, fc.boolean(), (initialSituation, inputList, needsReason) => {
         const { sendInput, effectLog } = createConsole(initialSituation, { needsReason });
         for (const one of inputList) sendInput(one);
@@ -258,8 +258,8 @@ describe('random key sequences', () => {
     expect(runCount).toBeGreaterThan(minMatchingCases(10));
   });
 
-  it('after any random key sequence, pressing Esc repeatedly leads back to the home view', () => {
-    fc.assert(
+  it('after any random key sequence, pressing Esc repeatedly leads back to the home view', async () => {
+    await fc.assert(
       fc.property(situation, inputs, fc.boolean(), (initialSituation, inputList, needsReason) => {
         const { sendInput, target } = createConsole(initialSituation, { needsReason });
         for (const one of inputList) sendInput(one);
@@ -281,7 +281,7 @@ describe('random key sequences', () => {
     );
   });
 
-  it('typing printable text never runs a command on a node, however the text is split and timed', () => {
+  it('typing printable text never runs a command on a node, however the text is split and timed', async () => {
     const plan = planRequest({
       verb: 'restart',
       name: 'chainfire on 1 node',
@@ -300,7 +300,7 @@ describe('random key sequences', () => {
       steps: [],
     } as const;
     let openDialogCount = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(
         situation,
         fc.boolean(),

@@ -1,5 +1,5 @@
 /** Tests the client side of the D-Bus authentication handshake. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Auth } from '../../../../../src/observe/systemd/bus-client.ts';
 import { DbusError } from '../../../../../src/observe/systemd/dbus/message.ts';
@@ -41,9 +41,9 @@ describe('D-Bus authentication', () => {
     }).toThrow(DbusError);
   });
 
-  it('the D-Bus handshake works however the bytes are split', () => {
+  it('the D-Bus handshake works however the bytes are split', async () => {
     const bytes = Buffer.from(`hello\nDATA\r\n${OK}rest`);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat({ max: bytes.length }), (splitAt) => {
         const auth = new Auth();
         const first = auth.feed(bytes.subarray(0, splitAt));

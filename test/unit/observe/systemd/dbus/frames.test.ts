@@ -1,5 +1,5 @@
 /** Tests how a byte stream is split into D-Bus messages, and that invalid headers are refused. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   DbusError,
@@ -26,8 +26,8 @@ const splitAt = (bytes: Buffer, offsets: readonly number[]): Buffer[] => {
 };
 
 describe('the reader of D-Bus frames', () => {
-  it('the D-Bus frame reader returns the same messages however the bytes are split', () => {
-    fc.assert(
+  it('the D-Bus frame reader returns the same messages however the bytes are split', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.string(), { minLength: 1 }), fc.array(fc.nat()), (texts, offsets) => {
         const messages = texts.map((text, index) => signal(text, index + 1));
         const frames = new Frames();
@@ -58,8 +58,8 @@ describe('the reader of D-Bus frames', () => {
     expect(() => new Frames().feed(message)).toThrow(DbusError);
   });
 
-  it('random bytes make the D-Bus frame reader throw no error other than DbusError', () => {
-    fc.assert(
+  it('random bytes make the D-Bus frame reader throw no error other than DbusError', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 200 })), (chunks) => {
         const frames = new Frames();
         try {

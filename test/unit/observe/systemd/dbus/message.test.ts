@@ -2,7 +2,7 @@
  * Tests the encoding and decoding of D-Bus messages, including malformed ones. In the 16-byte fixed header, the body
  * length is at offset 4, the serial at 8, and the length of the header fields at 12.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   DbusError,
@@ -56,10 +56,10 @@ const isDecodable = (bytes: Buffer): boolean => {
 };
 
 describe('D-Bus messages', () => {
-  it('an encoded D-Bus message is decoded to the original header and body', () => {
+  it('an encoded D-Bus message is decoded to the original header and body', async () => {
     const text = fc.string({ unit: 'grapheme' }).filter((each) => !each.includes('\0'));
     const word = fc.stringMatching(/^[A-Za-z]{1,20}$/);
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.record({ serial: fc.integer({ min: 1, max: 2 ** 32 - 1 }), member: word, sender: word }),
         fc.tuple(text, fc.nat(), fc.boolean(), fc.maxSafeNat(), fc.array(text), fc.uint8Array()),
@@ -150,9 +150,9 @@ describe('D-Bus messages', () => {
     expect(decodeMessage(forgeMessage('s', body)).body()).toEqual(['\ufffd\ufffd']);
   });
 
-  it('D-Bus messages that are corrupted or truncated cause no error other than DbusError', () => {
+  it('D-Bus messages that are corrupted or truncated cause no error other than DbusError', async () => {
     const frames = recordedFrames('stop-start');
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.nat({ max: frames.length - 1 }),
         fc.array(fc.tuple(fc.nat(), fc.nat({ max: 255 })), { maxLength: 8 }),
@@ -168,9 +168,9 @@ describe('D-Bus messages', () => {
     );
   });
 
-  it('D-Bus messages with a random signature and body cause no error other than DbusError', () => {
+  it('D-Bus messages with a random signature and body cause no error other than DbusError', async () => {
     const signature = fc.string({ unit: fc.constantFrom(...'(){}ybnqiuxtdsogavr'), maxLength: 40 });
-    fc.assert(
+    await fc.assert(
       fc.property(signature, fc.uint8Array({ maxLength: 300 }), (types, body) => {
         isDecodable(forgeMessage(types, Buffer.from(body)));
       }),
