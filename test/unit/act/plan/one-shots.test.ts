@@ -2,6 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { hasProvedStep } from '../../../../src/act/plan/fix-steps.ts';
+import { isOneShotUnit } from '../../../../src/act/plan/one-shots.ts';
 import { plannedSteps } from '../../../../src/act/plan/steps.ts';
 import { planRequest } from '../../../../src/act/rollout/fix.ts';
 import { REBOOT } from '../../../../src/model/actions/custom-command.ts';
@@ -23,6 +24,8 @@ const FINISHED = { type: 'oneshot', sub: 'exited', inactiveExitMs: 10_000, activ
 const FAILED_AT_BOOT = { ...FAILED, type: 'oneshot', execMainCode: 1, inactiveExitMs: 10_000 };
 const FAILED_LATER = { ...FAILED_AT_BOOT, inactiveExitMs: BOOT_END_MS + 60_000 };
 const NEVER_STARTED = { active: 'inactive', sub: 'dead' };
+const JUST_STARTED: Setup = { units: { 'app@node01': { activeEnterMs: 100_000 } } };
+const trigger = (unit: string) => ({ unit, active: 'active', sub: 'waiting' });
 const requiring = (name: string) => ({ requires: [`${name}.service`], after: [`${name}.service`] });
 
 /** The step `join` on node01 requires the running `app`. */
@@ -74,6 +77,8 @@ describe('the rerun of a boot step', () => {
     ['its service has waited for it since the boot', joinBeforeApp(FAILED_AT_BOOT)],
     ['its service still waits after a failed retry', joinBeforeApp(FAILED_LATER, { observations: [RETRY] })],
     ['it has never run, and its service has just come up', joinAfterApp(NEVER_STARTED, { units: { 'app@node01': { activeEnterMs: 100_000 } } })],
+    ['its service waits beside another one that runs', joinBeforeApp(FAILED_AT_BOOT, { services: { app: requiring('join'), other: {} } })],
+    ['one of three members is a working primary', joinAfterApp(FAILED_AT_BOOT, { ...database('follower', 'leader', 'follower'), nodes: 3 })],
     ['its node has a replica of a working primary', joinAfterApp(FAILED_AT_BOOT, database('follower', 'leader'))],
     ['the topology declares it safe to repeat', joinAfterApp(FINISHED, { steps: { join: { safeToRepeat: true } } })],
   ])('takes a plain yes if %s', (_, setup) => {
@@ -92,6 +97,8 @@ describe('the rerun of a boot step', () => {
     ['its service has run since the boot', joinBeforeApp(FAILED_AT_BOOT, { units: { 'app@node01': { ...STOPPED, activeEnterMs: 70_000 } } })],
     ['it was enabled after the boot', joinAfterApp(NEVER_STARTED)],
     ['it has never run, and its service came up a day ago', joinAfterApp(NEVER_STARTED, { snapshot: LONG_BOOTED, units: { 'app@node01': { activeEnterMs: 100_000 } } })],
+    ['it has run before, and its service has just come up', joinAfterApp({ ...NEVER_STARTED, inactiveExitMs: 10_000 }, JUST_STARTED)],
+    ['its node has a replica among replicas', joinAfterApp(FAILED_AT_BOOT, database('follower', 'follower'))],
     ['its node has become the primary', joinAfterApp(FAILED_AT_BOOT, database('leader', 'follower'))],
     ['its node has a replica without a primary', joinAfterApp(FAILED_AT_BOOT, database('candidate', 'down'))],
   ])('needs the name, and is no part of a fix, if %s', (_, setup) => {
@@ -101,6 +108,13 @@ describe('the rerun of a boot step', () => {
     });
     expect(fixCommands(setup)).toEqual([]);
     expect(hasProvedStep(smallCluster(setup))).not.toBe(true);
+  });
+
+  it('is not awaited by the boot if it is disabled', () => {
+    const cluster = smallCluster(joinAfterApp({ ...NEVER_STARTED, unitFile: 'disabled' }, JUST_STARTED));
+    expect(planOn(cluster, 'rerun', 'join@node01').hazards?.join()).toContain(
+      'not known to be safe to repeat',
+    );
   });
 
   it('shows the command, the last result and the roles on the node', () => {
@@ -208,4 +222,23 @@ it.each<[string, Setup, string | undefined]>([
     units,
   });
   expect(planOn(cluster, 'rerun', 'seed@node01').confirmationText).toBe(name);
+});
+
+// biome-ignore format: one case in a line
+it.each<[label: string, service: object, unit: Partial<UnitFacts>, runsCommand: boolean]>([
+  ['a daemon', {}, {}, false],
+  ['a job of the topology', { job: true }, {}, true],
+  ['a daemon that is watched only for an action', { job: true, system: true }, {}, false],
+  ['a one-shot unit that is watched only for an action', { job: true, system: true }, FINISHED, true],
+  ['a one-shot unit that has started a service', {}, FINISHED, false],
+  ['such a unit after a failure', {}, { ...FAILED_AT_BOOT, exitCode: 0 }, true],
+  ['such a unit whose command has returned an error', {}, { ...FINISHED, exitCode: 1 }, true],
+  ['a unit that a timer starts', {}, { triggers: [trigger('app.path'), trigger('app.timer')] }, true],
+  ['a daemon that a socket starts', {}, { triggers: [trigger('app.socket')] }, false],
+  ['a one-shot unit that a path starts', {}, { ...FINISHED, triggers: [trigger('app.path')] }, true],
+])('whether a unit runs a command that ends is known for %s', (_, app, unit, runsCommand) => {
+  const cluster = smallCluster({ services: { app }, units: { 'app@node01': unit } });
+  const snapshot = cluster.facts.units.get('node01');
+  const facts = { cluster, topology: cluster.topology, node: 'node01', snapshot, clusterNode: undefined, settings: undefined };
+  expect(isOneShotUnit(facts, 'app.service')).toBe(runsCommand);
 });

@@ -2,6 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { objectionsSinceConfirmation } from '../../../../src/act/plan/compare-plans.ts';
+import { configTestOf } from '../../../../src/act/plan/config-tests.ts';
 import { REBOOT } from '../../../../src/model/actions/custom-command.ts';
 import type { ConfigTestResult } from '../../../../src/model/config-test.ts';
 import type { Observation } from '../../../../src/model/observation.ts';
@@ -30,6 +31,20 @@ describe('a configuration test', () => {
       nginxWith(tested('nginx', 'failed'), { 'nginx@node01': FAILED }),
     ])
       expect(planOn(cluster, 'restart', 'nginx@node01').refusals).toEqual([]);
+  });
+
+  it('counts only for its own unit, and only while the tested run lasts', () => {
+    const resultFor = (test: Observation, units: Setup['units'] = {}) =>
+      configTestOf(nginxWith(test, units), {
+        kind: 'restart',
+        node: 'node01',
+        unit: 'nginx.service',
+        origin: 'named',
+      })?.state;
+    expect(resultFor(tested('nginx', 'passed'))).toBe('passed');
+    expect(resultFor(tested('haproxy', 'passed'))).toBeUndefined();
+    expect(resultFor(tested('nginx', 'passed', 'earlier'))).toBeUndefined();
+    expect(resultFor(tested('nginx', 'passed'), { 'nginx@node01': FAILED })).toBeUndefined();
   });
 
   it.each(['passed', 'pending'] as const)(
