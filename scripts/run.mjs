@@ -1,5 +1,5 @@
 // The npm scripts go through this file. It sets up what is missing, and then runs the named task. It runs before any
-// package is installed.
+// package is installed, and must load on an old Node, so that set-up can report its version.
 import { spawn } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';

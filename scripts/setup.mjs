@@ -77,4 +77,5 @@ export const setUp = (build = buildIfStale) => {
   });
 };
 
+// An old Node has no `import.meta.main`, and would exit without a word.
 if (process.argv[1] === fileURLToPath(import.meta.url)) setUp();

@@ -1,4 +1,4 @@
-// Helpers that all scripts share. They run before any package is installed.
+// Helpers that all scripts share. They run before any package is installed, and must load on an old Node.
 import { spawnSync } from 'node:child_process';
 import { closeSync, existsSync, openSync, readFileSync } from 'node:fs';
 import { dirname } from 'node:path';

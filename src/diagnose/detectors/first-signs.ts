@@ -24,7 +24,7 @@ const SIGN_MS = 15_000;
 const AFTER_START_MS = 3000;
 const LONG_WAIT_MS = 1000;
 
-/** The variant of several related failures, which are too unlikely to be ignored on a noisy cluster. */
+/** The variant of checks that fail together or contradict each other, which is too rare to be ignored as noise. */
 export const RELATED_CHECKS = 'checks';
 
 type Sign = Detection & { readonly variant: string; readonly sinceMs: number };
@@ -133,7 +133,7 @@ const abandonedRequests = (cluster: ClusterHealth): readonly Sign[] =>
       sinceMs,
     }));
 
-/** After an election, the old leader's last answer is outdated. Only its next one shows whether it has stepped down. */
+/** After an election, only the old leader's next answer shows whether it has stepped down. */
 const secondLeaders = (cluster: ClusterHealth): readonly Sign[] =>
   cluster.topology.services
     .filter(({ quorum }) => quorum !== undefined)
@@ -145,9 +145,9 @@ const secondLeaders = (cluster: ClusterHealth): readonly Sign[] =>
       if (leaders.length < 2 || !isNews(sinceMs, sinceMs, cluster)) return [];
       return {
         subjects: leaders.map(instanceSubject),
-        variant: 'leaders',
-        summary: `The leader of ${titleOf({ service: name }, cluster)} may have changed.`,
-        detail: `checking again: ${listNames(leaders.map(({ node }) => node))} each claim to lead`,
+        variant: RELATED_CHECKS,
+        summary: `More than one member of ${titleOf({ service: name }, cluster)} has claimed to lead.`,
+        detail: `checking again: ${listNames(leaders.map(({ id }) => id))}`,
         sinceMs,
       };
     });

@@ -209,9 +209,17 @@ it('a second leader replaces "healthy" until the next answer of the first one de
   });
   const twoLeaders = reportingRoles('leader', 'leader', 'follower');
   const elected = afterPolls(settled, 1, twoLeaders);
-  expect(sentenceOf(elected)).toBe('The leader of app may have changed.');
+  expect(sentenceOf(elected)).toBe('More than one member of app has claimed to lead.');
   expect(sentenceOf(afterPolls(elected, 1, reportingRoles('follower', 'leader', 'follower')))).toMatch(
     /healthy/u,
   );
   expect(sentenceOf(afterPolls(elected, 1, twoLeaders))).toContain('two leaders');
+});
+
+it('a harmless election does not hide the next second leader', () => {
+  const services = { app: { ...WITH_ROLES, quorum: {} } };
+  const settled = smallWorld({ services, responses: reportingRoles('leader', 'follower') });
+  const twoLeaders = reportingRoles('leader', 'leader');
+  const elected = afterPolls(afterPolls(settled, 1, twoLeaders), 20, reportingRoles('follower', 'leader'));
+  expect(sentenceOf(afterPolls(elected, 1, twoLeaders))).toContain('has claimed to lead');
 });

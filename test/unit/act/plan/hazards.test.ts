@@ -137,7 +137,7 @@ describe('a check of a whole group that fails', () => {
     expect(groupHazards('app@node01', { 'app@node02': FAILED })).toEqual([HAZARD]);
   });
 
-  it('is no hazard for a member that is down, or for another service', () => {
+  it('is no hazard for a member that is still starting, or for another service', () => {
     expect(groupHazards('app@node01', { 'app@node01': { active: 'activating', sub: 'start' } })).toEqual([]);
     expect(groupHazards('other@node01')).toEqual([]);
   });

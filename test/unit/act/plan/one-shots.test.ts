@@ -231,12 +231,12 @@ it.each<[label: string, service: object, unit: Partial<UnitFacts>, runsCommand: 
   ['a daemon that is watched only for an action', { job: true, system: true }, {}, false],
   ['a one-shot unit that is watched only for an action', { job: true, system: true }, FINISHED, true],
   ['a one-shot unit that has started a service', {}, FINISHED, false],
-  ['such a unit after a failure', {}, { ...FAILED_AT_BOOT, exitCode: 0 }, true],
-  ['such a unit whose command has returned an error', {}, { ...FINISHED, exitCode: 1 }, true],
+  ['a one-shot unit of a service that has failed', {}, { ...FAILED_AT_BOOT, exitCode: 0 }, true],
+  ['a one-shot unit of a service whose command has returned an error', {}, { ...FINISHED, exitCode: 1 }, true],
   ['a unit that a timer starts', {}, { triggers: [trigger('app.path'), trigger('app.timer')] }, true],
   ['a daemon that a socket starts', {}, { triggers: [trigger('app.socket')] }, false],
   ['a one-shot unit that a path starts', {}, { ...FINISHED, triggers: [trigger('app.path')] }, true],
-])('whether a unit runs a command that ends is known for %s', (_, app, unit, runsCommand) => {
+])('the guard tells a command that ends from a service: %s', (_, app, unit, runsCommand) => {
   const cluster = smallCluster({ services: { app }, units: { 'app@node01': unit } });
   const snapshot = cluster.facts.units.get('node01');
   const facts = { cluster, topology: cluster.topology, node: 'node01', snapshot, clusterNode: undefined, settings: undefined };
