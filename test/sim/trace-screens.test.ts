@@ -27,7 +27,7 @@ const brokenRules = (state: AppState, text: string): readonly string[] => {
   const lines = text.split('\n');
   const tabsRow = lines.findIndex((line) => line.startsWith('─ 1 tree'));
   const header = lines.slice(0, tabsRow);
-  const tabBarRow = lines.findIndex((line) => /^─ (?:\[what is new\]|.*: .*\[\w+\])/u.test(line));
+  const tabBarRow = lines.findIndex((line) => /^─ (?:\[?what is new|.*: .*\[\w+\])/u.test(line));
   const reason = !progressBannerOf(state) && reasonInHeadline(state.cluster, header[1] ?? '');
   const isPaneEmpty = tabBarRow >= 0 && lines.slice(tabBarRow + 1, -2).every((line) => line.trim() === '');
   // The pane may quote the same words from a log or from a check, as evidence.

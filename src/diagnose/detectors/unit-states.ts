@@ -14,6 +14,7 @@ import { loadFault, SKIP_SETTING } from '../../model/load-faults.ts';
 import { answersAllChecks, instancesAmong, subjectUnit } from '../../model/lookup.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import {
+  awaitsActivation,
   exitedOnSignal,
   isFailing,
   isIdle,
@@ -46,7 +47,7 @@ const startSingleUnit = (cause: Finding, cluster: Cluster, subject: Subject): Pr
   if (instancesAmong(cluster, [subject]).some((one) => isStuckStopping(cluster, one))) return undefined;
   if (unit && isContainer(unit.unit) && isMissing(unit))
     return manualStepOn(cause, cluster, subject, `create ${targetPhrase(subject)} again (docker compose up)`);
-  const [trigger] = unit?.triggers ?? [];
+  const trigger = unit && !awaitsActivation(unit) ? unit.triggers?.[0] : undefined;
   if (trigger !== undefined)
     return manualStepOn(cause, cluster, subject, `start ${trigger.unit} on ${subject.node}`);
   const restart = actionStep(cause, cluster, 'restart', subject);
@@ -200,7 +201,8 @@ export const UNIT_DETECTORS: readonly Detector[] = [
     matches: (instance, { facts }) => {
       const { node, unit, reason } = instance;
       if (unit === undefined) return false;
-      const isStopped = downUnit(instance) && (isIdle(unit) || exitedOnSignal('SIGTERM', unit));
+      const isMissed = awaitsActivation(unit) && reason?.kind === 'stopped';
+      const isStopped = downUnit(instance) && (isIdle(unit) || isMissed || exitedOnSignal('SIGTERM', unit));
       if (reason?.kind !== 'stopping' && !isStopped) return false;
       // `dropped`: nobody stopped the unit. It exited by itself, or was not started because a requirement failed.
       const obstacle = isInactive(unit) ? obstacleOn(facts, node, unit.unit)?.why : undefined;

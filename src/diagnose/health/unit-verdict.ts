@@ -8,7 +8,7 @@
  */
 
 import type { StoppedWithDependency } from '../../model/cluster.ts';
-import { isContainer, lacksDocker } from '../../model/containers.ts';
+import { DOCKER_UNITS, isContainer, lacksDocker } from '../../model/containers.ts';
 import { loadFault } from '../../model/load-faults.ts';
 import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
 import type { Reason, ReasonOf, StartProgress, WaitingReason } from '../../model/reason.ts';
@@ -233,6 +233,15 @@ const evaluateIdle = (service: Service, unit: UnitFacts, snapshot: NodeUnits): I
   return downMaybeByDependency({ kind: 'stopped', how });
 };
 
+/**
+ * A unit that waits for its socket or timer has no fault. Docker is an exception while it should run containers, because
+ * their users never connect to its socket.
+ */
+const evaluateAwaiting = ({ unit }: UnitFacts, { units }: NodeUnits): InstanceVerdict | undefined =>
+  DOCKER_UNITS.includes(unit) && units.some(lacksDocker)
+    ? plainVerdict('down', { kind: 'stopped', how: 'stopped' })
+    : undefined;
+
 /** Evaluates an instance by its unit. Returns undefined if systemd sees nothing wrong, so that the checks decide. */
 export const evaluateUnit = (
   service: Service,
@@ -261,7 +270,7 @@ export const evaluateUnit = (
     case 'stopping':
       return downMaybeByDependency(stoppingReason(unit, snapshot, nowMs));
     case 'inactive':
-      if (awaitsActivation(unit)) return undefined;
+      if (awaitsActivation(unit)) return evaluateAwaiting(unit, snapshot);
       if (isRetryWaitingForUnits(unit))
         return downMaybeByDependency({
           ...failureOf(unit, snapshot, nowMs),

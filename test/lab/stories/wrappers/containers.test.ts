@@ -117,6 +117,7 @@ it('does not start a stopped Docker through its socket', async () => {
   await operator.run('logs', 'shop-web');
   expect(await onHost(NODE, 'systemctl', 'is-active', 'docker.socket')).toBe('active');
   expect(await unitProperty(NODE, 'docker', 'ActiveState')).toBe('inactive');
+  await session.until(/Docker is down on node01: stopped.*next +(?:re)?start docker/su);
 });
 
 it('stays healthy while 30 containers are replaced, six at a time', async () => {
