@@ -270,10 +270,14 @@ export const collectorTasks = ({
      * evaluation. `isFirst`: no earlier evaluation has called for them.
      */
     followEvaluation: (isFirst: boolean): void => {
+      // Checks that time out take seconds, and only then do the sockets and queues show where the requests hang.
+      const isOutdated = ({ everyMs = Infinity, lastRunMs }: CollectorState): boolean =>
+        cluster().causes.length > 0 && clock.monotonic() - lastRunMs >= everyMs;
+      const isDueAtFirst = (collector: CollectorState): boolean =>
+        collector.everyMs !== undefined && (runsAtFault(collector) || isOutdated(collector));
       for (const nodeCollector of nodes.filter(({ node }) => cluster().facts.units.has(node.name))) {
         const dueCollectors = collectorsOn(nodeCollector.node.name).filter(
-          (collector) =>
-            collector.needsLogs || (isFirst && collector.everyMs !== undefined && runsAtFault(collector)),
+          (collector) => collector.needsLogs || (isFirst && isDueAtFirst(collector)),
         );
         for (const { id } of dueCollectors) void pollNow([id]);
         if (scheduleRepeats(nodeCollector)) runPending(nodeCollector.node.name);

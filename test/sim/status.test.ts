@@ -175,6 +175,18 @@ it('a per-service timeout fails only the slow check of that service', async () =
   ]);
 });
 
+it('reads the connections again after checks have timed out, because only then do the waits show', async () => {
+  const { fakeSsh, world, clock, run } = simulate();
+  world.inject({ kind: 'slow', node: 'node02', service: 'k8shost', delayMs: 60_000 });
+  const readingsMs: number[] = [];
+  fakeSsh.intercept = ({ node, line }) => {
+    if (node === 'node02' && line.includes('plasmatop:connections')) readingsMs.push(clock.monotonic());
+    return undefined;
+  };
+  await run('status');
+  expect(Math.max(...readingsMs) - Math.min(...readingsMs)).toBeGreaterThan(3000);
+});
+
 it('reports the causal chain from slow requests through each service to a CPU quota', async () => {
   const simulation = simulate({ scenario: 'slow' });
   await simulation.clock.advance(40_000);
