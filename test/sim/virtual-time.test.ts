@@ -7,7 +7,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { startVirtualTime } from './harness/virtual-time.ts';
 
 it.each([
-  ['a large file', gzipSync(Buffer.alloc(8 * 1024 ** 2))],
+  ['a large file', gzipSync(Buffer.alloc(64 * 1024 ** 2))],
   ['a file that is not compressed', Buffer.from('plain text')],
 ])('clock.settle() waits until gunzip has finished with %s', async (_, packed) => {
   const clock = startVirtualTime();

@@ -48,8 +48,21 @@ Gunzip.prototype._transform = function (this: Gunzip, chunk, encoding, done) {
   });
 };
 
+/**
+ * `gunzip()` skips `_transform` in recent releases of Node 26. It stores its callback as `cb` before it listens for
+ * errors, and closes the stream when it is done.
+ */
+const { on: listen } = Gunzip.prototype;
+Gunzip.prototype.on = function (this: Gunzip, ...args: Parameters<Gunzip['on']>) {
+  if ('cb' in this) unpacking.add(this);
+  return listen.apply(this, args);
+};
+
 /** A stream that has failed never finishes its chunk. */
-const isUnpacking = (): boolean => [...unpacking].some(({ closed }) => !closed);
+const isUnpacking = (): boolean => {
+  for (const stream of unpacking) if (stream.closed) unpacking.delete(stream);
+  return unpacking.size > 0;
+};
 
 const settle = async (): Promise<void> => {
   for (;;) {
