@@ -17,8 +17,8 @@ export type IssuedCertificate = {
 };
 
 export type IssueOptions = {
-  /** Distinguished name; `CN=` of the first name when absent. */
-  readonly subject?: string;
+  /** The common name of the subject, with any characters; the first of `names` when absent. */
+  readonly commonName?: string;
   /** DNS names and IP addresses; localhost, 127.0.0.1 and ::1 when absent. */
   readonly names?: readonly string[];
   readonly notBefore?: Date;
@@ -71,7 +71,7 @@ const createAuthority = async (name: string, signer?: Signer): Promise<TestCa> =
       const names = options.names ?? ['localhost', '127.0.0.1', '::1'];
       const leafKeys = await newKeys();
       const certificate = await x509.X509CertificateGenerator.create({
-        subject: options.subject ?? `CN=${names[0] ?? 'nobody'}`,
+        subject: [{ CN: [options.commonName ?? names[0] ?? 'nobody'] }],
         issuer: subject,
         publicKey: leafKeys.publicKey,
         signingKey: keys.privateKey,

@@ -141,7 +141,7 @@ it('status reports the expected verdict and reason for each malicious HTTP, TLS 
     addService(name, await servers.tls(certificate, onData(reply)), expectedPattern);
   for (const [name, [reply, expectedPattern]] of Object.entries(TLS_ATTACKS))
     addService(name, await servers.tcp(onData(reply)), expectedPattern);
-  const forged = await ca.issue({ subject: `CN=${HOSTILE_ESCAPES}`, names: ['other.example'] });
+  const forged = await ca.issue({ commonName: HOSTILE_ESCAPES, names: ['other.example'] });
   addService('subject', await servers.tls(forged, () => {}), /^down certificate has the wrong/u);
   const alias = { type: 'CNAME', name: 'health.local', data: '\u202e\u009b31m\u001b[2J.example' } as const;
   addService(

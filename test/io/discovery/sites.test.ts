@@ -82,7 +82,7 @@ const chooseAndPollSite = async (certificate: IssuedCertificate, status = 200, c
 it.each([
   ['a trusted certificate', () => trustedCa.issue({ names }), 'ok'],
   ['a private authority', () => privateCa.issue({ names }), 'ok'],
-  ['a self-issued certificate', () => privateCa.issue({ names, subject: 'CN=Private CA' }), 'ok'],
+  ['a self-issued certificate', () => privateCa.issue({ names, commonName: 'Private CA' }), 'ok'],
   ['an expired certificate', () => trustedCa.issue(EXPIRED), 'tls-expired'],
   ['an expired certificate of a private authority', () => privateCa.issue(EXPIRED), 'tls-expired'],
   ['the certificate of another site', () => trustedCa.issue(), 'tls-name'],

@@ -610,7 +610,7 @@ describe('certificate validation', () => {
   });
 
   it('an HTTPS probe removes control characters from the certificate subject', async () => {
-    const evil = await ca.issue({ subject: 'CN=\u001b]52;c;x\u0007evil', names: ['node07'] });
+    const evil = await ca.issue({ commonName: '\u001b]52;c;x\u0007evil', names: ['node07'] });
     const result = await probe(await targetWithCertificate(evil));
     expect(failureOf(result)).toMatch(/^tls-name: /);
     expect(result.certificate?.subject).toMatch(/^CN=.*evil$/);
