@@ -29,7 +29,7 @@ const typeOf = ({ enum: choices, type, title = '', anyOf, oneOf }: JsonSchema): 
 
 /** Matches the parts of a plain-text description that are formatted as code. */
 const LITERALS =
-  /\b(?:topology: found|changes: true|(?:true|false)(?=:)|(?:ssh|tls|poll)\.[a-zA-Z]+|PLASMATOP_[A-Z_]+|this-host|plasmacloud|found(?= discovers|,))|--[a-z-]+|\$[\w/.]*\w|ssh:\/\/\S*\w|\{node\}|@TAG|\*/gu;
+  /\b(?:changes: true|(?:true|false)(?=:)|(?:ssh|tls|poll)\.[a-zA-Z]+|PLASMATOP_[A-Z_]+|this-host|plasmacloud|found(?= discovers|,))|--[a-z-]+|\$[\w/.]*\w|ssh:\/\/\S*\w|\{node\}|@TAG|\*/gu;
 
 const markdown = (text: string): string =>
   text.replace(LITERALS, code).replace(/\b[a-z-]+\.md\b/gu, (page) => `[${page}](${page})`);

@@ -73,6 +73,9 @@ const isDiscoveryNeeded = ({ options, settings, selection }: Context): boolean =
   return selection.selectors !== undefined && settings.nodes === undefined && !hasTopology;
 };
 
+const mayFindMoreServices = (context: Context): boolean =>
+  isDiscoveryNeeded(context) || isDiscoveryForced(context);
+
 /** In fleet mode, only Prometheus knows the nodes. */
 const isFleetMode = ({ settings, selection }: Context): boolean =>
   settings.prometheus !== undefined && settings.nodes === undefined && selection.selectors === undefined;
@@ -202,8 +205,7 @@ const resolveNotifyProgram = ({ settings, files }: Context): string | undefined 
 };
 
 const customCommandsOf = (context: Context, { services }: Topology) => {
-  const mayFindMoreServices = isDiscoveryNeeded(context) || isDiscoveryForced(context);
-  const serviceNames = mayFindMoreServices ? undefined : services.map(({ name }) => name);
+  const serviceNames = mayFindMoreServices(context) ? undefined : services.map(({ name }) => name);
   return readCommands(context.settings.commands ?? [], serviceNames, context.report);
 };
 
@@ -279,8 +281,12 @@ export const assembleConfig = (
   const { settings, problems, report, files } = context;
 
   const poll = readPoll(settings.poll ?? {}, report);
+  const notes = [...(selection.notes ?? [])];
   // With discovery, an unknown service is not an error, because it may be found later.
-  const reportUnknownService = isDiscoveryForced(context) ? () => {} : report;
+  const noteUnknownService: typeof report = (...problem) => {
+    if (options.discovered !== undefined && parsed !== undefined) notes.push(parsed.problemAt(...problem));
+  };
+  const reportUnknownService = mayFindMoreServices(context) ? noteUnknownService : report;
   const topology = applyServiceSettings(baseTopology, settings, poll, report, reportUnknownService);
 
   const inventories = buildInventories(context, topology);
@@ -302,7 +308,7 @@ export const assembleConfig = (
     files: [source?.path, topologyFile, ...(selection.files ?? []), ...files.paths].filter(
       (path) => path !== undefined,
     ),
-    notes: selection.notes,
+    notes: notes.length > 0 ? notes : undefined,
     clusterFlags: options.clusterFlags,
     cluster: inventory.cluster,
     topology: withUserChecks(context, topology, inventories),

@@ -46,16 +46,15 @@ export type ChosenTopology = { readonly topology: Topology; readonly path?: stri
 
 export const BUILTIN_TOPOLOGY_NAME = 'plasmacloud';
 
-/** `topology: found` forces discovery, even if the file has settings for services. */
+/** The default topology, whose services are discovered on the nodes. */
 export const DISCOVERED_TOPOLOGY_NAME = 'found';
 
 /** Returns true if the file lists nodes, but leaves their services to discovery. */
 export const leavesServicesToDiscovery = (
   { topologyFile }: LoadOptions,
-  { topology, nodes, services }: ConfigFile,
+  { topology, nodes }: ConfigFile,
 ): boolean =>
-  ((topologyFile ?? topology) === DISCOVERED_TOPOLOGY_NAME ||
-    (topologyFile ?? topology ?? services) === undefined) &&
+  (topologyFile ?? topology ?? DISCOVERED_TOPOLOGY_NAME) === DISCOVERED_TOPOLOGY_NAME &&
   nodes?.every((node) => (node.services ?? node.ports) === undefined) === true;
 
 /**

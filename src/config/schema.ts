@@ -172,7 +172,7 @@ export const configSchema = strict({
   ),
   topology: key(
     fileSchema,
-    'The topology file, which describes the services and their dependencies. Two words can stand in its place: found discovers the services on the nodes at each start, and plasmacloud is the built-in topology of the demo cluster. Default: found, but plasmacloud if this file has services or ports, or has prometheus without nodes.',
+    'The topology file, which describes the services and their dependencies. Two words can stand in its place: found discovers the services on the nodes at each start, and plasmacloud is the built-in topology of the demo cluster. Default: found, but plasmacloud if a node lists its services or ports, or if the file has prometheus without nodes.',
     { examples: ['plasmacloud'] },
   ),
   nodes: key(
@@ -239,7 +239,7 @@ export const configSchema = strict({
         ),
       }),
     ),
-    'Settings for individual services, by service name. These settings override the topology, poll and tls. If you have no topology file, also set topology: found.',
+    'Settings for individual services, by service name. These settings override the topology, poll and tls.',
     { examples: [{ flashdns: { slow: '50ms', timeout: '800ms' } }] },
   ),
   tls: block(

@@ -103,10 +103,7 @@ describe('a configuration for discovered services', () => {
   };
 
   it('a configuration needs no trust to override the slow threshold of discovered checks', () => {
-    write(
-      'plasmatop.yaml',
-      'topology: found\nnodes: [node01]\nservices: { etcd: { slow: 5s }, later: { slow: 3s } }',
-    );
+    write('plasmatop.yaml', 'nodes: [node01]\nservices: { etcd: { slow: 5s }, later: { slow: 3s } }');
     expect(load({}).needsDiscovery).toBe(true);
     const { services } = load({ discovered: describeCluster(discoveryResult()) }).topology;
     expect(services.find(({ name }) => name === 'etcd')?.checks).toMatchObject([

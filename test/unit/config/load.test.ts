@@ -89,7 +89,7 @@ describe('the thresholds for warnings', () => {
   ])(
     'a "slow" setting with an unknown service, an invalid duration or a misspelt key is refused: %s',
     (text, message, remedy) => {
-      const [first] = problemsIn(`nodes: [a]\n${text}`);
+      const [first] = problemsIn(`nodes: [a]\n${text}\ntopology: plasmacloud`);
       expect(first?.message).toMatch(message);
       expect(first?.remedy).toMatch(remedy);
       expect(first?.line).toBe(2);
@@ -480,12 +480,16 @@ describe('the discovered topology', () => {
     ]);
   });
 
-  it.each([
-    'topology: plasmacloud\nnodes: [a]',
-    'nodes: [{ name: a, services: [iam] }]',
-    'nodes: [a]\nservices: { iam: { slow: 1s } }',
-  ])(
-    'the discovered topology is ignored if the configuration file names a topology or a service: %s',
+  it('settings for services do not prevent discovery, and a service that it has not found is noted', () => {
+    write('plasmatop.yaml', 'nodes: [a]\nservices: { web: { slow: 1s }, wep: { slow: 1s } }');
+    expect(loadValid({})).toMatchObject({ needsDiscovery: true, notes: undefined });
+    const { topology, notes } = loadValid({ discovered });
+    expect(topology.name).toBe('shop');
+    expect(notes).toMatchObject([{ line: 2, message: expect.stringContaining('there is no service wep') }]);
+  });
+
+  it.each(['topology: plasmacloud\nnodes: [a]', 'nodes: [{ name: a, services: [iam] }]'])(
+    'the discovered topology is ignored if the configuration file names a topology or the services of a node: %s',
     (text) => {
       write('plasmatop.yaml', text);
       const { needsDiscovery, topology } = loadValid({ discovered });
