@@ -5,12 +5,13 @@
  * node for a shell.
  */
 
+import { chooseVerb } from '../act/plan/choose-verb.ts';
 import { isOffered, REQUIRED_STATES } from '../act/plan/eligibility.ts';
 import { runGuard } from '../act/plan/steps.ts';
 import { predictBringUp } from '../diagnose/health/units-to-start.ts';
 import { LONE_LEADER_REASON, loneLeader } from '../diagnose/steps/alternatives.ts';
-import type { ActionTarget } from '../model/action.ts';
-import { targetName, targetShortName } from '../model/actions/action-name.ts';
+import type { ActionRequest, ActionTarget } from '../model/action.ts';
+import { targetShortName } from '../model/actions/action-name.ts';
 import { type Verb, verbs } from '../model/actions/verbs.ts';
 import type { InstanceState, Verdict } from '../model/cluster.ts';
 import { instanceSubject } from '../model/finding.ts';
@@ -19,16 +20,15 @@ import { instanceAt, instancesOf, subjectUnit } from '../model/lookup.ts';
 import type { UnitFacts } from '../model/observation.ts';
 import { parseResourceRef, type ResourceRef } from '../model/resource-ref.ts';
 import { sentenceList } from '../model/text/phrases.ts';
-import { isSystemOrJob, serviceByName, serviceByUnit, stepByName } from '../model/topology/graph.ts';
+import { isSystemOrJob, serviceByName, stepByName } from '../model/topology/graph.ts';
 import { expandUnitPatterns, isSystemUnit } from '../model/topology/service-units.ts';
-import { topologyAt } from '../model/topology/shared-unit-names.ts';
 import { placedTargets, unitsOfTarget } from '../model/topology/targets.ts';
 import { isFailing, isInactive, isTriggeredOneshot } from '../model/unit-state.ts';
 import { nextStepsOf } from './derived.ts';
 import { selectedSubject, selectedUnit, treeRowsOf } from './rows.ts';
 import { parentOf } from './selection.ts';
 import { type AppState, displayedData, topFrame } from './state.ts';
-import { targetOf, targetsBelow, unitSubject } from './subjects.ts';
+import { targetOf, targetsBelow } from './subjects.ts';
 
 /** Returns the ids of the instances that a mark on the selected row covers. */
 export const markableIds = (state: AppState): readonly InstanceId[] => {
@@ -173,51 +173,36 @@ const resolveRestart = (state: AppState, ref: ResourceRef): ResolvedTarget => {
     : worstInstances(instancesOf(cluster, ref.service));
 };
 
-/** Returns the instances and steps below a row that have failed or keep failing. A service includes its steps. */
-const failingBelow = (state: AppState, ref: ResourceRef): readonly ActionTarget[] => {
-  const isBelow = (unit: string, node: NodeName): boolean => {
-    const topology = topologyAt(state, node);
-    const step = stepByName(topology, unit);
-    return !('service' in ref) || ref.service === (serviceByUnit(topology, unit)?.name ?? step?.service);
-  };
-  const ids = state.inventory.nodes
-    .filter(({ name }) => !('node' in ref) || ref.node === name)
-    .flatMap(({ name }) =>
-      (displayedData(state).facts.units.get(name)?.units ?? [])
-        .filter((unit) => isFailing(unit) && isBelow(unit.unit, name))
-        .map(({ unit }) => unitSubject(state, unit, name)),
-    );
-  // Several units of one instance may have failed.
-  return [...new Set(ids)].flatMap((id) => targetOf(id) ?? []);
-};
+/** Returns the first recommended action on one of the nodes. */
+const nextRepairOn = (state: AppState, nodes: readonly NodeName[]): ActionRequest | undefined =>
+  nextStepsOf(state)
+    .flatMap(({ action, retry }) => action ?? retry ?? [])
+    .find(({ target }) => nodes.includes(target.node));
 
-/** Chooses what to run again: the selected step or failing instance, or else the only failing one below the row. */
+/** Chooses what to run again: the selected step, or the step that is recommended next on the selected node. */
 const resolveRerun = (state: AppState, ref: ResourceRef): ResolvedTarget => {
   if (ref.kind === 'step') return { targets: [ref] };
-  if (targetsBelow(state, ref).length === 0) return noTarget();
-  const targets = failingBelow(state, ref);
-  const names = targets.map(targetName);
-  if (ref.kind === 'instance' && names.includes(targetName(ref))) return { targets: [ref] };
-  if (targets.length === 0) return noTarget('nothing here has failed');
-  if (targets.length === 1) return { targets, note: 'the only one that failed' };
-  return noTarget(`${withNames(`${targets.length} have failed`, names)}; choose one`);
+  const target = ref.kind === 'node' ? nextRepairOn(state, [ref.node])?.target : undefined;
+  return target?.kind === 'step'
+    ? { targets: [target], note: `the next step on ${target.node}` }
+    : noTarget();
 };
 
 /** Chooses the row's node, or else the only node on which a bring-up would start something. */
-const resolveBringUp = (state: AppState, ref: ResourceRef | undefined): ResolvedTarget => {
-  if (ref?.kind === 'node') return { targets: [ref] };
-  if (ref !== undefined && 'node' in ref)
+const resolveBringUp = (state: AppState, ref: ResourceRef): ResolvedTarget => {
+  if (ref.kind === 'node') return { targets: [ref] };
+  if ('node' in ref)
     return { targets: [{ kind: 'node', node: ref.node }], note: `the node of ${targetShortName(ref)}` };
   const { units, conditions } = displayedData(state).facts;
-  const nodes = state.inventory.nodes.flatMap((node) => {
+  const [node, ...otherNodes] = state.inventory.nodes.filter((node) => {
     const snapshot = units.get(node.name);
-    const prediction = snapshot && predictBringUp(state.topology, node, snapshot, conditions.get(node.name));
-    return prediction?.starts.length ? [node.name] : [];
+    return (
+      snapshot && predictBringUp(state.topology, node, snapshot, conditions.get(node.name)).starts.length
+    );
   });
-  const [node] = nodes;
-  if (node === undefined) return noTarget('no node has anything to bring up');
-  if (nodes.length > 1) return noTarget(`${withNames(`${nodes.length} nodes need it`, nodes)}; choose one`);
-  return { targets: [{ kind: 'node', node }], note: 'the only node that needs it' };
+  return node === undefined || otherNodes.length > 0
+    ? noTarget()
+    : { targets: [{ kind: 'node', node: node.name }], note: 'the only node that needs it' };
 };
 
 /** Returns the targets of a verb on the selected row. Marks are not considered. */
@@ -228,10 +213,10 @@ export const resolveTarget = (state: AppState, verb: Verb): ResolvedTarget => {
   if (nodes !== undefined && ref?.kind === 'service') {
     const note = `this row has ${nodes.length} nodes`;
     const targets = nodes.map((node) => instanceSubject({ service: ref.service, node }));
-    return verb === 'bring-up' ? noTarget(`${note}; choose one`) : { targets, note };
+    return verb === 'bring-up' ? noTarget() : { targets, note };
   }
-  if (verb === 'bring-up') return resolveBringUp(state, ref);
   if (ref === undefined) return noTarget();
+  if (verb === 'bring-up') return resolveBringUp(state, ref);
   const { requiredState } = verbs[verb];
   if (requiredState !== undefined) return resolveByCondition(state, ref, verb, requiredState);
   // A triggered one-shot unit, such as a timer's job, can be rerun without having failed, so it resolves as a restart.
@@ -262,6 +247,13 @@ export const resolveShellNode = (state: AppState): { readonly node: NodeName } |
   return targets.length > 1 ? `${note}; choose one` : 'choose a node, or what is on it';
 };
 
+/** Returns the verb of the command `start`. Like `plasmatop start`, it brings up a whole node with its boot steps. */
+export const startVerb = (state: AppState): Verb => {
+  const ref = parseResourceRef(selectedSubject(state));
+  if (ref?.kind !== 'node' || markedTargets(state).length > 0) return 'start';
+  return chooseVerb(state.cluster, 'start', [ref]).verb === 'bring-up' ? 'bring-up' : 'start';
+};
+
 /**
  * Returns the verb that the selected row needs. The first rule that applies wins:
  * 1. Marked rows: restart, which suits them all.
@@ -281,9 +273,7 @@ export const rowVerb = (state: AppState): Verb => {
   const nodes = (ref.kind === 'node' ? [ref] : resolveTarget(state, 'restart').targets).map(
     ({ node }) => node,
   );
-  const nextRepair = nextStepsOf(state)
-    .flatMap(({ action, retry }) => action ?? retry ?? [])
-    .find(({ target }) => nodes.includes(target.node));
+  const nextRepair = nextRepairOn(state, nodes);
   if (ref.kind === 'node')
     return nextRepair && nextRepair.target.kind !== 'instance' ? nextRepair.verb : 'restart';
   if (allTargetUnitsMatch(state, (unit) => isOffered('thaw', unit))) return 'thaw';

@@ -11,7 +11,6 @@ import type { ActionRequest, ActionTarget, Plan, Verb } from '../model/action.ts
 import { targetShortName } from '../model/actions/action-name.ts';
 import { isAdHoc } from '../model/actions/custom-command.ts';
 import { hasEnded, singleActionOf, singlePlanOf } from '../model/actions/rollouts.ts';
-import { verbs } from '../model/actions/verbs.ts';
 import { splitInstanceId } from '../model/resource-ref.ts';
 import type { Rollout, RolloutRequest } from '../model/rollout.ts';
 import { plural } from '../model/text/phrases.ts';
@@ -26,7 +25,7 @@ import { planningState } from './unit-preview.ts';
 
 /** Returns the request for a verb: on the marked rows, or else on the selected row. Undefined without a target. */
 export const requestFor = (state: AppState, verb: Verb): ActionRequest | RolloutRequest | undefined => {
-  const marked = markedTargetsFor(state, verb);
+  const marked = markedTargets(state);
   const targets = marked.length > 0 ? marked : resolveTarget(state, verb).targets;
   const [target] = targets;
   if (target === undefined || targets.length === 1) return target && { verb, target };
@@ -34,10 +33,6 @@ export const requestFor = (state: AppState, verb: Verb): ActionRequest | Rollout
     marked.length > 0 ? `${marked.length} marked` : `${targetShortName(target)} on ${targets.length} nodes`;
   return { verb, targets, name, batch: 1 };
 };
-
-/** Returns the marked targets. A rerun and a bring-up ignore marks, and apply to the selected row only. */
-export const markedTargetsFor = (state: AppState, verb: Verb): readonly ActionTarget[] =>
-  verb === 'restart' || verbs[verb].requiredState !== undefined ? markedTargets(state) : [];
 
 /** Returns the request for a reload in place of the restart in the open confirmation, if all its units can reload. */
 export const reloadAlternative = (state: AppState): RolloutRequest | undefined => {

@@ -195,8 +195,8 @@ testSampleScenes([
   {
     name: 'tree-refused',
     situation: 'healthy',
-    keys: [...paletteKeys('rerun')],
-    shows: ['❯rerun off: nothing here has failed'],
+    keys: [...paletteKeys('reset failed')],
+    shows: ['❯reset failed off: nothing here has failed'],
   },
   {
     name: 'tree-marked',

@@ -31,7 +31,7 @@ it('the documented keys sort by memory, find a timer and open a log, without cha
   await press('enter', /❯.*backup\.timer .*next/u);
   await screen.press('/', CTRL_U, 'flashdns');
   await press('enter', /❯.*flashdns/u);
-  await press('U', /identical on all.*Description=FlashDNS/su);
+  await press(':unit file', /identical on all.*Description=FlashDNS/su);
 
   await screen.press('1', 'g');
   await press('L', /^(?=.*node01 )(?=.*node02 )(?!.*Level 1)/su);

@@ -4,7 +4,6 @@
  * key works, and "the past" means that the screen shows a recording.
  */
 
-import type { Verb } from '../../model/actions/verbs.ts';
 import { unitSet } from '../../model/topology/service-units.ts';
 import type { CustomCommandKey } from '../custom-commands.ts';
 import { awaitedInput } from '../dialog.ts';
@@ -34,7 +33,7 @@ const ROWS = [
   ...GLOBAL_KEYS,
 ];
 
-export type Command = (typeof ROWS)[number]['command'] | Verb | CustomCommandKey;
+export type Command = (typeof ROWS)[number]['command'] | CustomCommandKey;
 
 export type Binding = KeyRow<Command>;
 

@@ -5,10 +5,10 @@
  */
 
 import type { ActionTarget } from '../../model/action.ts';
-import { targetPhrase } from '../../model/actions/action-name.ts';
+import { targetPhrase, verbPhrase } from '../../model/actions/action-name.ts';
 import { REBOOT } from '../../model/actions/custom-command.ts';
 import { isVerb, type Verb } from '../../model/actions/verbs.ts';
-import { membersOf } from '../../model/lookup.ts';
+import { membersOf, nodeByName } from '../../model/lookup.ts';
 import { parseResourceRef } from '../../model/resource-ref.ts';
 import { parseClock } from '../../model/text/clock-time.ts';
 import { fuzzySearch, type Hit } from '../../model/text/fuzzy.ts';
@@ -18,7 +18,7 @@ import { oncePerState } from '../derived.ts';
 import type { AppEvent, PaletteChoice } from '../events.ts';
 import { withUi } from '../outcome.ts';
 import { withDetailOf } from '../palette.ts';
-import { resolveShellNode, rowVerb } from '../resolve-target.ts';
+import { resolveShellNode, rowVerb, startVerb } from '../resolve-target.ts';
 import { requestFor } from '../rollouts.ts';
 import { selectedSubject } from '../rows.ts';
 import { type AppState, isThisHost, type ResourceId } from '../state.ts';
@@ -57,20 +57,23 @@ const subjectLabel = (id: ResourceId | undefined): string | undefined => {
 };
 
 /** Joins the title of a command with the name of its row, as in "logs of iam on node02". */
-const ROW_PHRASES: Partial<Record<Command, (title: string, row: string, state: AppState) => string>> = {
-  logs: (title, row) => `${title} of ${row}`,
-  shell: (title, row, state) => `${title} on ${row}${isThisHost(state) ? '' : ' (ssh)'}`,
-};
+const ROW_PHRASES: Partial<Record<Command | Verb, (title: string, row: string, state: AppState) => string>> =
+  {
+    logs: (title, row) => `${title} of ${row}`,
+    shell: (title, row, state) => `${title} on ${row}${isThisHost(state) ? '' : ' (ssh)'}`,
+    // The next steps and the confirmations call the start of a whole node a bring-up, so people search for that.
+    start: (title, row, { inventory }) => `${title} ${row}${nodeByName(inventory, row) ? ' (bring up)' : ''}`,
+  };
 
-const withRow = (state: AppState, command: Command, title: string, row: string | undefined): string =>
+const withRow = (state: AppState, command: Command | Verb, title: string, row: string | undefined): string =>
   row === undefined ? title : (ROW_PHRASES[command]?.(title, row, state) ?? `${title} ${row}`);
 
-const ON_SELECTED_ROW: readonly Command[] = ['open', 'mark', 'logs', 'fold', 'unfold'];
+const ON_SELECTED_ROW: readonly string[] = ['open', 'mark', 'logs', 'fold', 'unfold'] satisfies Command[];
 
 /** Names what a command would act on: "chainfire on node02", "chainfire on 3 nodes". */
-const targetLabelOf = (state: AppState, command: Command): string | undefined => {
+const targetLabelOf = (state: AppState, command: Command | Verb): string | undefined => {
   if (isVerb(command)) {
-    const request = requestFor(state, command);
+    const request = requestFor(state, command === 'start' ? startVerb(state) : command);
     return request && ('target' in request ? targetPhrase(request.target) : request.name);
   }
   const shell = command === 'shell' && resolveShellNode(state);
@@ -78,11 +81,12 @@ const targetLabelOf = (state: AppState, command: Command): string | undefined =>
   return ON_SELECTED_ROW.includes(command) ? subjectLabel(selectedSubject(state)) : undefined;
 };
 
-const entryText = (state: AppState, binding: Binding): string => {
-  const customCommand = binding.command === 'reboot' ? REBOOT : customCommandByKey(state, binding.command);
+/** `name` is the binding's command, or the verb that the `act` key would run. */
+const entryText = (state: AppState, binding: Binding, name: Command | Verb): string => {
+  const customCommand = name === 'reboot' ? REBOOT : customCommandByKey(state, name);
   if (customCommand !== undefined)
     return customCommandTitle(customCommand, customCommandTargets(state, customCommand));
-  return withRow(state, binding.command, titleOf(state, binding), targetLabelOf(state, binding.command));
+  return withRow(state, name, titleOf(state, binding), targetLabelOf(state, name));
 };
 
 /** Returns " (deps)" for a command whose synonym begins with the first typed word, so that the search finds it. */
@@ -98,13 +102,6 @@ const NAVIGATION: readonly Command[] = ['open', 'back', 'close', 'fold', 'unfold
 const repeatsNavigationKey = ({ kind, command, chords, risk }: Binding): boolean =>
   chords.length > 0 && !risk && (kind === 'move' || NAVIGATION.includes(command));
 
-/** Presents the `act` key as the verb that it would run, with the keys of both. */
-const asVerbBinding = (state: AppState, actBinding: Binding, verb: Verb): Binding => ({
-  ...actBinding,
-  command: verb,
-  chords: [...(state.mode.keys?.get(verb) ?? []), ...actBinding.chords],
-});
-
 /** Returns the entries for the commands of the current view. Those that open another view come last. */
 const keyEntries = (state: AppState, typed: string): readonly PaletteEntry[] => {
   const activeBindings = liveBindings(state);
@@ -116,18 +113,16 @@ const keyEntries = (state: AppState, typed: string): readonly PaletteEntry[] => 
     .filter(({ kind, chords }) => typed !== '' || kind !== 'tab' || chords.length === 0)
     // The entry of the `act` key replaces that of its verb.
     .filter(({ command }) => command === 'act' || command !== verb)
-    .map((binding) =>
-      binding.command === 'act' && verb !== 'act' ? asVerbBinding(state, binding, verb) : binding,
-    )
     .map((binding): PaletteEntry => {
-      const label = entryText(state, binding);
+      const name = binding.command === 'act' ? verb : binding.command;
+      const label = entryText(state, binding, name);
       return {
-        id: `${binding.command} ${label}`,
+        id: `${name} ${label}`,
         text: `${label}${synonymNote(binding, typed)}`,
         historyText: label,
         kind: binding.kind === 'tab' || ['next-steps', 'impact'].includes(binding.command) ? 'view' : '',
         verb: binding.risk && titleOf(state, binding),
-        chord: binding.chords[0],
+        chord: state.mode.keys?.get(name)?.[0] ?? binding.chords[0],
         choice: { kind: 'command', command: binding.command },
         // Unlike Ctrl-C, a chosen entry does not leave a running action behind.
         available: () =>
@@ -184,8 +179,8 @@ const scenarioEntries = (state: AppState): readonly PaletteEntry[] =>
 /** Commands offered for targets other than the selected row. */
 const COMMANDS_BY_TARGET_KIND: Readonly<Record<ActionTarget['kind'], readonly Command[]>> = {
   instance: ['restart', 'reload', 'logs', 'start', 'stop', 'reset-failed', 'kill'],
-  step: ['rerun', 'logs'],
-  node: ['logs', 'shell', 'reboot', 'bring-up', 'restart', 'start', 'stop', 'reset-failed'],
+  step: ['act', 'logs'],
+  node: ['logs', 'shell', 'reboot', 'restart', 'start', 'stop', 'reset-failed'],
 };
 
 /** Returns entries such as "restart iam on node02" for every target, whichever row is selected. */
@@ -195,12 +190,14 @@ const otherTargetEntries = (state: AppState): readonly PaletteEntry[] => {
   const entry = (command: Command, on: ResourceId, row: string) => {
     const binding = bindings.get(command);
     if (binding === undefined) return [];
-    const label = withRow(state, command, binding.title, row);
+    // The `act` key is offered only for steps, which it reruns.
+    const [name, title] = command === 'act' ? ['rerun', verbPhrase('rerun')] : [command, binding.title];
+    const label = withRow(state, command, title, row);
     return {
-      id: `${command} ${label}`,
+      id: `${name} ${label}`,
       text: label,
       kind: '',
-      verb: binding.risk && binding.title,
+      verb: binding.risk && title,
       chord: binding.chords[0],
       choice: { kind: 'command', command, on } as const,
       available: () => availability(withDetailOf(state, on), binding),

@@ -5,7 +5,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { press } from '../../../src/state/keys/resolve.ts';
-import { resolveTarget } from '../../../src/state/resolve-target.ts';
+import { resolveTarget, rowVerb, startVerb } from '../../../src/state/resolve-target.ts';
 import { watchBoot } from '../../helpers/boot-cluster.ts';
 import { instanceTarget } from '../../helpers/plan-restart.ts';
 import { withPlanner } from '../../helpers/planner.ts';
@@ -86,30 +86,34 @@ describe('the target of an action', () => {
 });
 
 describe('the target of a rerun', () => {
-  const rerunTargetAfter = (situation: Situation, ...chords: readonly string[]) => {
-    const store = sampleStore(situation);
-    for (const chord of chords) press(store, [chord]);
-    return resolveTarget(store.getState(), 'rerun');
-  };
-
-  it('a rerun targets the single failed unit at or below the selected row, and asks for a choice if several units have failed', () => {
-    expect(rerunTargetAfter('quorum-lost', '2', 'j', 'l')).toEqual({
-      targets: [instanceTarget('chainfire@node02')],
+  it('on the row of a node, a rerun targets the step that is recommended next, and otherwise nothing', () => {
+    const { store, advanceTo } = watchBoot({ scenario: 'join-failure' });
+    advanceTo(200_000);
+    press(store, ['2']);
+    press(store, ['G']);
+    expect(rowVerb(store.getState())).toBe('rerun');
+    expect(resolveTarget(store.getState(), 'rerun')).toEqual({
+      targets: [{ kind: 'step', step: 'flaredb-cluster-join', node: 'node03' }],
+      note: 'the next step on node03',
     });
-    expect(rerunTargetAfter('quorum-lost', '2', 'j')).toEqual({
-      targets: [instanceTarget('chainfire@node02')],
-      note: 'the only one that failed',
-    });
-    expect(rerunTargetAfter('quorum-lost')).toEqual({
-      targets: [],
-      note: '2 have failed: chainfire@node02 and chainfire@node03; choose one',
-    });
-    expect(rerunTargetAfter('healthy')).toEqual({ targets: [], note: 'nothing here has failed' });
-    expect(rerunTargetAfter('healthy', 'k')).toEqual({ targets: [] });
+    press(store, ['g']);
+    expect(resolveTarget(store.getState(), 'rerun')).toEqual({ targets: [] });
   });
 });
 
 describe('the target of a start', () => {
+  it('the start of a node is a bring-up, unless a service has failed there or rows are marked', () => {
+    const verbAfter = (situation: Situation, ...chords: readonly string[]) => {
+      const store = sampleStore(situation);
+      for (const chord of chords) press(store, [chord]);
+      return startVerb(store.getState());
+    };
+    expect(verbAfter('healthy', '2', 'j')).toBe('bring-up');
+    expect(verbAfter('healthy', '2', 'j', 'l')).toBe('start');
+    expect(verbAfter('healthy', '2', 'j', ' ')).toBe('start');
+    expect(verbAfter('quorum-lost', '2', 'j')).toBe('start');
+  });
+
   it('a start does not target a unit that systemd keeps restarting, and suggests a restart instead', () => {
     const { world, store, advanceTo } = watchBoot({ scenario: 'stuck-restart' });
     advanceTo(5000);
@@ -129,7 +133,7 @@ describe('the target of a bring-up', () => {
   it('a bring-up targets the selected node, or the node of the selected instance', () => {
     const store = sampleStore('healthy');
     const bringUpTarget = () => resolveTarget(store.getState(), 'bring-up');
-    expect(bringUpTarget()).toEqual({ targets: [], note: 'no node has anything to bring up' });
+    expect(bringUpTarget()).toEqual({ targets: [] });
     press(store, ['2']);
     expect(bringUpTarget()).toEqual({ targets: [{ kind: 'node', node: 'node01' }] });
     press(store, ['l']);
@@ -153,9 +157,6 @@ describe('the target of a bring-up', () => {
       note: 'the only node that needs it',
     });
     leaveDependantsStopped('node03');
-    expect(resolveTarget(store.getState(), 'bring-up')).toEqual({
-      targets: [],
-      note: '2 nodes need it: node02 and node03; choose one',
-    });
+    expect(resolveTarget(store.getState(), 'bring-up')).toEqual({ targets: [] });
   });
 });

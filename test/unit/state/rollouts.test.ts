@@ -92,17 +92,6 @@ describe('marks', () => {
     });
   });
 
-  it('rerun and bring-up ignore marks and act on the row under the cursor', () => {
-    const store = sampleStore('quorum-lost');
-    const effects = withPlanner(store);
-    press(store, ['2', 'l', ' ', 'j']);
-    for (const verb of ['rerun', 'bring-up'] as const) {
-      store.dispatch({ kind: 'command', command: verb });
-      expect(effects.at(-1)).toMatchObject({ kind: 'plan', request: { verb, target: { node: 'node02' } } });
-      store.dispatch({ kind: 'command', command: 'cancel' });
-    }
-  });
-
   it('pressing Esc or confirming the action on the marked rows clears the marks', () => {
     const store = sampleStore('healthy');
     const effects = withPlanner(store);

@@ -20,19 +20,9 @@ import { remotePageSubject, remotePageText, showRemotePage } from '../../remote-
 import { markableIds } from '../../resolve-target.ts';
 import { cancelDialog } from '../../rollouts.ts';
 import { nodeToWatch, selectedGroup, selectedRollout, selectedRow, selectedSubject } from '../../rows.ts';
-import { type AppState, displayedData, frameOf, isOneHost } from '../../state.ts';
+import { type AppState, displayedData, frameOf, isOneHost, topFrame } from '../../state.ts';
 import { openSelectedRow, resetSort, showView, toggleBootRow } from '../../view-stack.ts';
 import { commandWithTarget, type KeyRow, LIST_VIEWS } from '../binding.ts';
-
-const UNIT_FILE = {
-  command: 'unit-file',
-  title: 'unit file',
-  synonyms: ['cat'],
-  help: 'Show the unit file of the selected service, with its drop-ins. On the row of a service: whether it is the same on all nodes.',
-  ...commandWithTarget(remotePageSubject, (state, place) =>
-    showRemotePage(state, { kind: 'unit-file', ...place }),
-  ),
-} as const;
 
 const pageContents = (state: AppState) => {
   const text = remotePageText(state);
@@ -234,8 +224,18 @@ export const BROWSING_KEYS = [
     titleNow: (state) => selectedGroup(state) && 'fold',
     run: (state) => moveColumn(state, -1),
   },
-  { ...UNIT_FILE, chords: ['U'], scopes: ['units', 'detail'], footer: true },
-  { ...UNIT_FILE, chords: [], scopes: ['tree', 'nodes'] },
+  {
+    chords: [],
+    command: 'unit-file',
+    scopes: ['tree', 'nodes', 'units', 'detail'],
+    title: 'unit file',
+    synonyms: ['cat'],
+    help: 'Show the unit file of the selected service, with its drop-ins. On the row of a service: whether it is the same on all nodes.',
+    footer: ({ ui }) => ['units', 'detail'].includes(topFrame(ui).view),
+    ...commandWithTarget(remotePageSubject, (state, place) =>
+      showRemotePage(state, { kind: 'unit-file', ...place }),
+    ),
+  },
   {
     chords: [],
     command: 'differences',

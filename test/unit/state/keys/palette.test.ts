@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { bindingLabel, liveBindings } from '../../../../src/state/keys/bindings.ts';
 import { paletteHits, paletteIndex } from '../../../../src/state/keys/palette.ts';
 import { paste, press } from '../../../../src/state/keys/resolve.ts';
+import { rowVerb } from '../../../../src/state/resolve-target.ts';
 import { selectedRow } from '../../../../src/state/rows.ts';
 import { topFrame } from '../../../../src/state/state.ts';
 import type { AppStore } from '../../../../src/state/store.ts';
@@ -82,12 +83,28 @@ describe('the command palette', () => {
         typeText(store, bindingLabel(state, binding) ?? '');
         expect(paletteHits(store.getState())[0]?.item.choice).toEqual({
           kind: 'command',
-          command: binding.command,
+          // The entry of the key r stands for the verb that it would run.
+          command: binding.command === rowVerb(state) ? 'act' : binding.command,
         });
         press(store, ['esc']);
       }
     },
   );
+
+  it('the word "rerun" finds each boot step, whichever row is selected', () => {
+    const { store } = openPalette('healthy', SELECT_NODE02);
+    typeText(store, 'rerun flaredb-cluster-join node03');
+    expect(paletteHits(store.getState())[0]?.item).toMatchObject({
+      text: 'rerun flaredb-cluster-join on node03',
+      choice: { command: 'act', on: 'step:flaredb-cluster-join@node03' },
+    });
+  });
+
+  it('the words "bring up" find the start of the selected node first', () => {
+    const { store } = openPalette('healthy', ['2', 'j']);
+    typeText(store, 'bring up');
+    expect(paletteHits(store.getState())[0]?.item.text).toBe('start node02 (bring up)');
+  });
 
   it('the palette leaves out cursor movement commands', () => {
     const commands = paletteHits(openPalette('healthy', ['4']).store.getState()).map(
@@ -121,10 +138,10 @@ describe('the command palette', () => {
     const start = findEntry(store, 'start chainfire on node02');
     expect(start?.available()).toBe('it is not down');
     press(store, ['ctrl-u']);
-    typeText(store, 'rerun');
+    typeText(store, 'reset failed');
     press(store, ['enter']);
     expect(isOpen(store)).toBe(true);
-    expect(store.getState().ui.notice).toMatchObject({ tone: 'refused', text: 'nothing here has failed' });
+    expect(store.getState().ui.notice).toMatchObject({ tone: 'refused', text: 'it has not failed' });
     // The notice disappears with the next letter.
     typeText(store, ' ');
     expect(store.getState().ui.notice).toBeUndefined();

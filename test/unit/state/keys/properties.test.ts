@@ -28,8 +28,6 @@ const KEYS = new Map(
   Object.entries({
     stop: ['x'],
     start: ['s'],
-    rerun: ['R'],
-    'bring-up': ['u'],
     'reset-failed': ['c'],
     shell: ['S'],
     'next-steps': ['N'],

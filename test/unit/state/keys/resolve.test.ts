@@ -39,7 +39,7 @@ describe('resolve', () => {
 
   it('a command that does not apply to the selected row is refused with a reason', () => {
     const store = sampleStore('healthy');
-    runPaletteCommand(store, 'rerun');
+    runPaletteCommand(store, 'reset failed');
     expect(store.getState().ui.notice).toMatchObject({ tone: 'refused', text: 'nothing here has failed' });
   });
 
