@@ -222,8 +222,20 @@ const accountsIn = (lines: readonly string[]): ReadonlyMap<string, string> => {
   return accounts;
 };
 
+const JUST_STARTED_US = 60_000_000;
+
 /** When a node was read. `listedUs` is its uptime just before its processes were listed, in microseconds. */
 type ReadAt = { readonly isBootRecent: boolean; readonly listedUs: number };
+
+/** Says whether a unit still awaits its first start, or has only just had one. `readyUs` is its last start. */
+const startFlags = (
+  readyUs: number,
+  hasJob: boolean,
+  { isBootRecent, listedUs }: ReadAt,
+): Pick<FoundUnit, 'isStartingAtBoot' | 'hasJustStarted'> => {
+  if (readyUs > 0) return listedUs - readyUs < JUST_STARTED_US ? { hasJustStarted: true } : {};
+  return hasJob && isBootRecent ? { isStartingAtBoot: true } : {};
+};
 
 /** Captures `etcd` in the `ExecStart` value `{ path=/usr/bin/etcd ; argv[]=… }`. */
 const PROGRAM_NAME = /^\{ path=\S*\/([^\s/;]+) ;/u;
@@ -233,7 +245,7 @@ const unitOf = (
   properties: Properties,
   owners: Owners = new Map(),
   accounts?: ReadonlyMap<string, string>,
-  { isBootRecent, listedUs }: ReadAt = { isBootRecent: false, listedUs: Infinity },
+  readAt: ReadAt = { isBootRecent: false, listedUs: Infinity },
 ): FoundUnit | undefined => {
   const get = (key: string, maxLength = MAX_VALUE_LENGTH): string =>
     sanitiseLine(properties.get(key) ?? '', maxLength);
@@ -247,7 +259,7 @@ const unitOf = (
   const hasJob = Number.parseInt(get('Job'), 10) > 0;
   // A one-shot unit that has finished since the processes were listed is still in that list.
   const hasProcesses =
-    get('ActiveState') === 'active' && accounts?.has(unit) === true && !(readyUs > listedUs);
+    get('ActiveState') === 'active' && accounts?.has(unit) === true && !(readyUs > readAt.listedUs);
   return {
     unit,
     description: sanitiseMessage(properties.get('Description') ?? '', MAX_VALUE_LENGTH),
@@ -265,7 +277,7 @@ const unitOf = (
     ...(get('Type') === 'dbus' && get('WantedBy') === '' && { isOnDemand: true }),
     ...(isUnwanted && { isUnwanted }),
     wantedBy: [...namesIn(properties.get('WantedBy')), ...namesIn(properties.get('RequiredBy'))],
-    ...(hasJob && isBootRecent && !(readyUs > 0) && { isStartingAtBoot: true }),
+    ...startFlags(readyUs, hasJob, readAt),
     ...((hasJob || beganUs > 0 || timeUs(properties, 'Condition') > 0) && { wasRequested: true }),
     ...((get('ExecStop') !== '' || hasProcesses) && { hasSomethingToStop: true }),
     source: get('SourcePath'),

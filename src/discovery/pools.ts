@@ -107,5 +107,5 @@ export const mergePools = (nodes: readonly NodeFindings[]): readonly NodeFinding
 };
 
 /** Whether the node runs the unit of a service, which for a pool is any unit that matches its pattern. */
-export const runsUnit = ({ units }: NodeFindings, serviceUnit: string): boolean =>
+export const runsUnit = ({ units }: Pick<NodeFindings, 'units'>, serviceUnit: string): boolean =>
   units.some((one) => matchesUnitPattern(serviceUnit, one.unit) && isRunning(one));

@@ -34,6 +34,16 @@ const activeMembers = ({ nodes }: DiscoveryResult, { ports }: DraftService): rea
     .filter(({ node, running }) => ports.get(node)?.some((port) => running?.has(openPortEntry(port)) ?? true))
     .map(({ node }) => node);
 
+/** Whether one of the members was read just after its start, when it may only have seemed to be a standby. */
+const hasYoungMember = (
+  { nodes }: DiscoveryResult,
+  { unit }: DraftService,
+  members: readonly NodeName[],
+): boolean =>
+  nodes
+    .filter(({ node }) => members.includes(node))
+    .some((findings) => runsUnit({ units: findings.units.filter((one) => one.hasJustStarted) }, unit.unit));
+
 /**
  * Returns when the service was last seen with at most one active member, after it has had a standby; undefined if its
  * members do not take turns. `service` includes the remembered ports, and `savedMs` is the last result.
@@ -44,15 +54,15 @@ export const takesTurnsMs = (
   savedMs: number | undefined,
   nowMs: number,
 ): number | undefined => {
-  const activeCount = activeMembers(discovery, service).length;
+  const active = activeMembers(discovery, service);
   if (savedMs === undefined) {
     const holders = [...service.ports.values()].filter(({ length }) => length > 0);
-    return holders.length === 1 && activeCount === 1 && idleMembers(discovery, service).length > 0
+    return holders.length === 1 && active.length === 1 && idleMembers(discovery, service).length > 0
       ? nowMs
       : undefined;
   }
-  if (activeCount <= 1) return nowMs;
-  return nowMs - savedMs < SHARED_MS ? savedMs : undefined;
+  if (active.length <= 1) return nowMs;
+  return nowMs - savedMs < SHARED_MS && !hasYoungMember(discovery, service, active) ? savedMs : undefined;
 };
 
 /** Makes the port checks of members that take turns group checks, and otherwise keeps them away from idle members. */

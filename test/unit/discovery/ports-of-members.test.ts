@@ -4,21 +4,30 @@ import { expect, it } from 'vitest';
 import { draftOf } from '../../../src/discovery/draft.ts';
 import { type Memory, withMemory } from '../../../src/discovery/memory.ts';
 import type { NodeFindings } from '../../../src/discovery/node-findings.ts';
+import { parseUnits } from '../../../src/discovery/node-queries.ts';
 import { toDiscoveredTopology } from '../../../src/discovery/to-topology.ts';
-import { listenerLines, syntheticNode } from './synthetic-node.ts';
+import { listenerLines, syntheticNode, unitsText } from './synthetic-node.ts';
 
 const MINUTE_MS = 60_000;
 
+/** Parses the answer of a node whose only unit started 10 s after the boot. */
+const unitRunningFor = (unit: string, seconds: number) => {
+  const started = { InactiveExitTimestampMonotonic: 10e6, ActiveEnterTimestampMonotonic: 10e6 };
+  const before = ['plasmatop:uptime', `${10 + seconds} 0`, 'plasmatop:owners', 'plasmatop:quadlets'];
+  return parseUnits([...before, unitsText({ [unit]: started })].join('\n')) ?? [];
+};
+
 /** Returns a function that runs discovery, in which the members at `listening` have the port 9283. */
-const discoveryWithMemory = (unit = 'manager', unitOn = (_: number) => unit) => {
+const discoveryWithMemory = (unit = 'manager', unitOn = (_: number) => unit, runningSeconds = 3600) => {
   let saved: Memory | undefined;
   return (listening: readonly number[], nowMs = 0) => {
-    const nodes = [1, 2, 3].map((number) =>
-      syntheticNode(number, { [unitOn(number)]: {} }, [
+    const nodes = [1, 2, 3].map((number) => ({
+      ...syntheticNode(number, {}, [
         ...listenerLines('ssh', 22),
         ...(listening.includes(number) ? listenerLines(unitOn(number), 9283) : []),
       ]),
-    );
+      units: unitRunningFor(unitOn(number), runningSeconds),
+    }));
     const choices =
       listening.length > 0 ? [{ check: { id: 'port', kind: 'tcp', port: 9283 } as const, source: '' }] : [];
     const discovery = { draft: draftOf(nodes), checks: new Map([[unit, choices]]), nodes, silent: [] };
@@ -56,6 +65,11 @@ it('stops taking members for standbys once they have listened side by side for s
   discover([1]);
   expect(discover([1, 2, 3], 6 * MINUTE_MS)).toBe('every member');
   expect(discover([1], 7 * MINUTE_MS)).toBe('every member');
+});
+
+it('stops taking members for standbys at once, if they had only just started', () => {
+  const discover = discoveryWithMemory('api', undefined, 5);
+  expect([[1], [1, 2, 3]].map((listening) => discover(listening))).toEqual(['any member', 'every member']);
 });
 
 it('expects the port of known software of every member', () => {
