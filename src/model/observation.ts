@@ -258,6 +258,8 @@ export const snapshotSchema = z.object({
   monotonicMs: optionalNumber,
   systemdVersion: z.string().optional(),
   systemState: z.string().optional(),
+  /** When systemd started, on the node's monotonic clock, ms. In a container, that clock is older than the boot. */
+  bootStartedMs: optionalNumber,
   /** When the last job of the boot ended, on the node's monotonic clock, ms; absent until then. */
   bootFinishedMs: optionalNumber,
   units: z.array(unitSchema),

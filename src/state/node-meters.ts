@@ -5,6 +5,7 @@ import { disksOf } from '../facts/host-samples.ts';
 import type { NodeState, Verdict } from '../model/cluster.ts';
 import { hasSubject } from '../model/finding.ts';
 import type { NodeName } from '../model/inventory.ts';
+import type { NodeUnits } from '../model/observation.ts';
 import { snapshotIfFresh } from '../model/unit-state.ts';
 import { FULL_PERCENT, hostFigures } from './figures.ts';
 import { markOf, type Shown, shownHealthOf } from './shown-health.ts';
@@ -20,10 +21,15 @@ export type NodeMeter = Pick<Figures, 'cpu' | 'memory' | 'disk'> & {
   readonly uptimeMs?: number | undefined;
 };
 
+/** The time from the start of systemd until the snapshot, ms; undefined if the node's clock was not read. */
+export const uptimeAtSnapshotMs = ({ monotonicMs, bootStartedMs = 0 }: NodeUnits): number | undefined =>
+  monotonicMs === undefined ? undefined : Math.max(0, monotonicMs - bootStartedMs);
+
 /** The time since the node's boot, ms; undefined without a fresh snapshot of its systemd. */
 export const nodeUptimeMs = (state: AppState, node: NodeName): number | undefined => {
   const { facts, nowMs } = displayedData(state);
-  return snapshotIfFresh(facts.units.get(node), nowMs)?.monotonicMs;
+  const snapshot = snapshotIfFresh(facts.units.get(node), nowMs);
+  return snapshot && uptimeAtSnapshotMs(snapshot);
 };
 
 const hasOwnFault = (state: AppState, { name, hostFaults }: NodeState): boolean => {

@@ -58,6 +58,7 @@ const MANAGER_PROPERTIES = {
   systemdVersion: ['Version', shortText],
   systemState: ['SystemState', shortText],
   softReboots: ['SoftRebootsCount', positive],
+  bootStartedMs: ['UserspaceTimestampMonotonic', microsecondsAsMs],
   bootFinishedMs: ['FinishTimestampMonotonic', microsecondsAsMs],
 } as const;
 
@@ -86,7 +87,16 @@ type Names = readonly UnitName[];
  */
 const snapshotParts = (units: Names, triggers: Names = [], patterns: Names = []) => ({
   begin: [['cat', '/proc/uptime', '/proc/sys/kernel/random/boot_id']],
-  manager: [['systemctl', 'show', '-p', 'Version,SystemState,SoftRebootsCount,FinishTimestampMonotonic']],
+  manager: [
+    [
+      'systemctl',
+      'show',
+      '-p',
+      Object.values(MANAGER_PROPERTIES)
+        .map(([name]) => name)
+        .join(','),
+    ],
+  ],
   instances: patterns.length === 0 ? undefined : [instancesCommand(patterns)],
   // Without units, `show` would print the properties of the manager again.
   units: units.length === 0 ? [] : [showCommand(UNIT_PROPERTIES, units)],

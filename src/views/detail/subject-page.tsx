@@ -13,6 +13,7 @@ import { serviceByName, stepByName } from '../../model/topology/graph.ts';
 import { isUp } from '../../model/unit-state.ts';
 import { bootOf } from '../../state/boot.ts';
 import { displayedCluster } from '../../state/derived.ts';
+import { uptimeAtSnapshotMs } from '../../state/node-meters.ts';
 import { roleText } from '../../state/roles.ts';
 import { fleetRowsOf, instanceOfSubject, selectedSubject } from '../../state/rows.ts';
 import { repeatsHeadline } from '../../state/said-once.ts';
@@ -219,8 +220,9 @@ const AccessSection = ({ node }: { readonly node: NodeState }) => {
 /** A node cannot have been healthy since before its boot, even if the reboot fell between two polls. */
 const sinceBoot = (state: AppState, node: Shown<NodeState>): Shown<NodeState> => {
   const snapshot = displayedData(state).facts.units.get(node.name);
-  if (node.verdict !== 'ok' || snapshot?.monotonicMs === undefined) return node;
-  return { ...node, sinceMs: Math.max(node.sinceMs, snapshot.atMs - snapshot.monotonicMs) };
+  const uptimeMs = snapshot && uptimeAtSnapshotMs(snapshot);
+  if (node.verdict !== 'ok' || snapshot === undefined || uptimeMs === undefined) return node;
+  return { ...node, sinceMs: Math.max(node.sinceMs, snapshot.atMs - uptimeMs) };
 };
 
 const NodePage = ({ node }: { readonly node: NodeState }) => {

@@ -28,11 +28,14 @@ const stopImpactText = (situation: Situation, id: InstanceId): string =>
     .exec(instancePage(sampleStore(situation), id))?.[1]
     ?.replace(/\s+/gu, ' ') ?? '';
 
-it('a node is not shown as healthy since before its last boot', () => {
+it.each([
+  ['a host', { monotonicMs: 21_000, bootStartedMs: 1000 }],
+  ["a container, which has its host's uptime", { monotonicMs: 9_020_000, bootStartedMs: 9_000_000 }],
+])('a node is not shown as healthy since before its last boot: %s', (_, clock) => {
   const store = sampleStore('healthy');
   const snapshot = store.getState().facts.units.get('node02');
   if (snapshot === undefined) throw new Error('the sample has no snapshot');
-  const rebooted = { ...snapshot, atMs: NOW_MS, monotonicMs: 20_000 };
+  const rebooted = { ...snapshot, atMs: NOW_MS, ...clock };
   store.dispatch({
     kind: 'observed',
     observations: [{ kind: 'units', node: 'node02', snapshot: rebooted }],

@@ -65,7 +65,7 @@ describe('snapshotCommand', () => {
         'echo plasmatop:begin',
         'cat /proc/uptime /proc/sys/kernel/random/boot_id',
         'echo plasmatop:manager',
-        'systemctl show -p Version,SystemState,SoftRebootsCount,FinishTimestampMonotonic',
+        'systemctl show -p Version,SystemState,SoftRebootsCount,UserspaceTimestampMonotonic,FinishTimestampMonotonic',
         'echo plasmatop:units',
         `${showCommand(UNIT_PROPERTIES, []).join(' ')} a.service 'b\\x2dc.service'`,
         'echo plasmatop:jobs',
