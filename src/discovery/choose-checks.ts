@@ -22,7 +22,7 @@ import {
   probeSummary,
   protocolOf,
 } from './port-probing.ts';
-import { MARIADB_PORT, NON_HTTP_PORTS, stablePorts } from './port-rules.ts';
+import { mayLeadToMariadb, NON_HTTP_PORTS, stablePorts } from './port-rules.ts';
 import { ProbeSession } from './probe-session.ts';
 
 /** At most this many ports of a service are probed. */
@@ -51,7 +51,7 @@ const checksNeedingSetup = (
  * port would count as a vote. Otherwise the last variant of the first check is used, which requires the least.
  */
 const guessDefaultChecks = (
-  { software, ports, localPorts }: DraftService,
+  { software, unit, ports, localPorts }: DraftService,
   node: NodeName,
 ): readonly ChosenCheck[] => {
   const openPorts = stablePorts(ports, node);
@@ -64,7 +64,7 @@ const guessDefaultChecks = (
   const fallbackPorts = software?.blindSpots?.[check?.id ?? ''] && check?.kind === 'http' ? [] : openPorts;
   const port =
     openPorts.find((candidate) => candidate === check?.port) ??
-    fallbackPorts.find((candidate) => candidate !== MARIADB_PORT);
+    fallbackPorts.find((candidate) => !mayLeadToMariadb(unit, candidate));
   if (check === undefined || port === undefined) return [];
   const route = localPorts.includes(port) ? { host: LOOPBACK } : {};
   const source = `its usual check; ${node} gave no answer in time`;
@@ -128,8 +128,11 @@ const loginChecks = async (
 };
 
 /** Returns the ports on which the service probably serves clients, with the software's default ports first. */
-const portsToProbe = ({ software, ports, peerPorts }: DraftService, node: NodeName): readonly number[] => {
-  const openPorts = stablePorts(ports, node).filter((port) => port !== MARIADB_PORT);
+const portsToProbe = (
+  { software, unit, ports, peerPorts }: DraftService,
+  node: NodeName,
+): readonly number[] => {
+  const openPorts = stablePorts(ports, node).filter((port) => !mayLeadToMariadb(unit, port));
   const defaultPorts = new Set(software?.checks.map(({ port }) => port));
   // A program without HTTP serves its clients on its default port. Its other ports may log each bare connection.
   const usesOnlyDefaultPort =

@@ -9,7 +9,7 @@ import type { Prober } from '../observe/checks/prober.ts';
 import { type ChosenCheck, probeTargetOf } from './chosen-check.ts';
 import type { DraftService } from './draft.ts';
 import { createAddressIndex, type NodeFindings } from './node-findings.ts';
-import { MARIADB_PORT } from './port-rules.ts';
+import { mayLeadToMariadb } from './port-rules.ts';
 
 type Checks = ReadonlyMap<string, readonly ChosenCheck[]>;
 
@@ -31,7 +31,7 @@ export const markClosedPorts = async (
   probe: (target: Parameters<Prober['probe']>[0]) => ReturnType<Prober['probe']>,
 ): Promise<readonly ChosenCheck[]> => {
   const checksOverSsh = publicPortChecks(service, choices).filter(
-    ({ check }) => check.host && check.port !== MARIADB_PORT,
+    ({ check }) => check.host && !mayLeadToMariadb(service.unit, check.port),
   );
   if (checksOverSsh.length === 0) return choices;
   const { nodeAt } = createAddressIndex(nodes);

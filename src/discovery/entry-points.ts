@@ -21,11 +21,12 @@ import { ENTRY_POINT_SCHEDULE, type EntryPoint } from '../model/topology.ts';
 import type { Prober } from '../observe/checks/prober.ts';
 import { checksUsedOn, type DiscoveryResult, portOverrides } from './discovery-result.ts';
 import type { DraftService } from './draft.ts';
+import type { FoundUnit } from './found-unit.ts';
 import { createAddressIndex, isAnyAddress, isLoopback } from './node-findings.ts';
 import type { Listener } from './node-queries.ts';
 import { type ConnectionEnds, openPortEntry, type SeenPort, unitStateEntry } from './node-queries.ts';
 import { isBadRequest } from './port-probing.ts';
-import { FIRST_EPHEMERAL_PORT, MARIADB_PORT, NON_HTTP_PORTS, stablePorts } from './port-rules.ts';
+import { FIRST_EPHEMERAL_PORT, mayLeadToMariadb, NON_HTTP_PORTS, stablePorts } from './port-rules.ts';
 
 /** Identifies a port by its node or, if it may move between nodes, by its floating address. */
 export const portKey = ({ sort, node, host, port }: SeenPort): string =>
@@ -101,8 +102,13 @@ const candidatesFor = (
 };
 
 /** An ephemeral port changes with each start, and MariaDB blocks a host that often connects without a login. */
-const isCheckable = ({ protocol, port }: Listener): boolean =>
-  protocol === 'tcp' && port < FIRST_EPHEMERAL_PORT && port !== MARIADB_PORT;
+const isCheckable = ({ protocol, port, unit }: Listener, units: readonly FoundUnit[]): boolean =>
+  protocol === 'tcp' &&
+  port < FIRST_EPHEMERAL_PORT &&
+  !mayLeadToMariadb(
+    units.find((one) => one.unit === unit),
+    port,
+  );
 
 /** Lists the listening ports that may be entry points. Pure. */
 export const entryPointCandidates = (discovery: DiscoveryResult): readonly Candidate[] => {
@@ -121,7 +127,7 @@ export const entryPointCandidates = (discovery: DiscoveryResult): readonly Candi
       isExternal,
     };
     return listeners.slice(0, PORTS_MAX).flatMap((listener) => {
-      if (!isCheckable(listener)) return [];
+      if (!isCheckable(listener, units)) return [];
       const { unit } = listener;
       if (RUNNER_UNITS.includes(unit)) return candidatesFor(discovery, context, listener, undefined);
       const service = serviceAt(discovery, node, unit);

@@ -2,9 +2,20 @@
 
 import type { NodeName } from '../model/inventory.ts';
 import type { DraftService } from './draft.ts';
+import type { FoundUnit } from './found-unit.ts';
 
-/** MariaDB refuses hosts that connect often without a login, also a load balancer that only passes connections on. */
-export const MARIADB_PORT = 3306;
+const MARIADB_PORT = 3306;
+
+/**
+ * Whether a connection to this port of the unit may end at MariaDB, directly or through HAProxy. MariaDB logs each
+ * connection without a login, and blocks a host that makes many, also a load balancer that only passes them on.
+ */
+export const mayLeadToMariadb = (unit: FoundUnit | undefined, port: number): boolean =>
+  port === MARIADB_PORT ||
+  (unit?.configuration?.listeners ?? [])
+    .filter(({ ports }) => ports.includes(port))
+    .flatMap(({ backends }) => backends.flatMap(({ servers }) => servers))
+    .some((server) => server.port === MARIADB_PORT);
 
 /** The registered ports of FTP, ssh, mail, DNS, RPC, LDAP, SMB, NFS, databases and brokers. They never get HTTP. */
 export const NON_HTTP_PORTS: ReadonlySet<number> = new Set([

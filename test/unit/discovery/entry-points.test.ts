@@ -3,6 +3,7 @@
  * The cluster is the recorded web shop, whose HAProxy listens on port 5000.
  */
 import { expect, it } from 'vitest';
+import { chooseChecks } from '../../../src/discovery/choose-checks.ts';
 import type { ChosenCheck } from '../../../src/discovery/chosen-check.ts';
 import { draftOf } from '../../../src/discovery/draft.ts';
 import { discoveredEntryPoints, entryPointCandidates } from '../../../src/discovery/entry-points.ts';
@@ -10,6 +11,8 @@ import { withMemory } from '../../../src/discovery/memory.ts';
 import type { NodeFindings } from '../../../src/discovery/node-findings.ts';
 import { type FoundSockets, openPortEntry, unitStateEntry } from '../../../src/discovery/node-queries.ts';
 import { userUnit } from '../../../src/model/topology/service-units.ts';
+import { probeFailure } from '../../../src/observe/checks/failure.ts';
+import type { Prober } from '../../../src/observe/checks/prober.ts';
 import { recordedShopNodes } from './shop.ts';
 
 const discover = (findings: readonly NodeFindings[], checks: Record<string, ChosenCheck[]> = {}) => {
@@ -55,6 +58,40 @@ it('reports a port as missing when a running unit stops listening on it, and for
 it('reports no missing port after a unit has listened on a wrong port and then returned to its original port', () => {
   expect(missingPortsAfter(withWrongPort(), healthy)).toEqual([]);
 });
+
+it.each([
+  [5432, true],
+  [3306, false],
+])(
+  'a port that HAProxy forwards to port %i of a database is contacted: %s',
+  async (serverPort, isContacted) => {
+    const servers = [{ name: 'db', host: '10.77.0.13', port: serverPort, isBackup: false }];
+    const listeners = [
+      { name: 'db', mode: 'tcp', ports: [5000], backends: [{ name: 'db', servers }] },
+    ] as const;
+    const configuration = { sites: [], upstreams: [], problems: [], listeners };
+    const nodes = recordedShopNodes().map((node) => ({
+      ...node,
+      units: node.units.map((unit) => (unit.unit === 'haproxy.service' ? { ...unit, configuration } : unit)),
+    }));
+    const { ports, draft } = discover(nodes);
+    expect(ports.some(({ port }) => port === 5000)).toBe(isContacted);
+
+    const probedPorts = new Set<number>();
+    const probe: Prober['probe'] = async ({ port }) => {
+      probedPorts.add(port);
+      return { ok: false, atMs: 0, phases: { totalMs: 0 }, failure: probeFailure('refused', 'refused') };
+    };
+    for (const haproxy of draft.services.filter(({ name }) => name === 'haproxy'))
+      await chooseChecks(
+        haproxy,
+        { node: 'node01', host: '10.77.0.11' },
+        { probe } as Prober,
+        new AbortController().signal,
+      );
+    expect(probedPorts.has(5000)).toBe(isContacted);
+  },
+);
 
 const candidatesWithSockets = (nodes: NodeFindings[], more: Partial<FoundSockets>) =>
   discover(nodes.slice(0, 1).map((one) => ({ ...one, sockets: one.sockets && { ...one.sockets, ...more } })))
