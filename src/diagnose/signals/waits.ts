@@ -16,7 +16,7 @@ import { sortByScores } from '../../model/sort-by-scores.ts';
 import { formatLatency } from '../../model/text/durations.ts';
 import { plural } from '../../model/text/phrases.ts';
 import { allDependencies, dependenciesOf, portsOf, serviceTitle } from '../../model/topology/graph.ts';
-import type { UnitName } from '../../model/topology.ts';
+import type { ServiceName, Topology, UnitName } from '../../model/topology.ts';
 import type { PeerWait } from '../../model/traffic.ts';
 import { isUp } from '../../model/unit-state.ts';
 import { type Delay, delaysOf, hasBaseline, instanceOfUnit, withInstances } from './delays.ts';
@@ -35,12 +35,17 @@ const LONG_POLL_MS = 120_000;
 /** The costly signals are read on at most this many nodes for each service. */
 const SAMPLED_INSTANCES = 5;
 
-/** The instance that is seen to listen on a node's port, or else the one that has that port in the topology. */
+/** The services that have this port in the topology, followed by those on which discovery has seen it earlier. */
+const ownersOfPort = ({ services, entryPoints = [] }: Topology, port: number): readonly ServiceName[] => [
+  ...services.filter((service) => portsOf(service).includes(port)).map(({ name }) => name),
+  ...entryPoints.flatMap(({ check, holder }) => (check.port === port && holder?.service) || []),
+];
+
+/** The instance that is seen to listen on a node's port, or else the first owner of that port on the node. */
 const listenerAt = (cluster: ClusterHealth, node: NodeName, port: number): InstanceState | undefined => {
   const { unit = '' } = cluster.facts.waits.get(node)?.listeners.find((one) => one.port === port) ?? {};
-  const servicesWithPort = cluster.topology.services.filter((service) => portsOf(service).includes(port));
-  const [declaredInstance] = servicesWithPort.flatMap(
-    ({ name }) => instanceAt(cluster, { service: name, node }) ?? [],
+  const [declaredInstance] = ownersOfPort(cluster.topology, port).flatMap(
+    (service) => instanceAt(cluster, { service, node }) ?? [],
   );
   return instanceOfUnit(cluster, node, unit) ?? declaredInstance;
 };
