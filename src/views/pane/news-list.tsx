@@ -4,6 +4,7 @@ import { isChange } from '../../history/what-is-new.ts';
 import type { Tone } from '../../hooks/screen/theme.ts';
 import { useAppState } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
+import { hasNewsOfProblem } from '../../state/pane/tabs.ts';
 import type { NewsRow } from '../news-text.ts';
 import { Row, Stack } from '../parts/boxes.tsx';
 import { type Columns, StaticTable } from '../parts/data-table.tsx';
@@ -17,32 +18,39 @@ const TONES: Readonly<Record<NewsRow['entry']['severity'], Tone>> = {
   info: 'plain',
 };
 
-const textCell = ({ entry, text, count }: NewsRow) => (
+/** While there is no problem, changes are the loudest entries, and an error keeps its colour but is not bold. */
+const toneOf = ({ entry }: NewsRow, isQuiet: boolean): Tone => {
+  if (entry.severity === 'info' && isChange(entry)) return 'strong';
+  return entry.severity === 'error' && isQuiet ? 'blocked' : TONES[entry.severity];
+};
+
+const textCell = (row: NewsRow, isQuiet: boolean) => (
   <Label>
-    <Label tone={entry.severity === 'info' && isChange(entry) ? 'strong' : TONES[entry.severity]}>
-      {text}
-    </Label>
-    {count && <Label tone="faint">{`  ${count}`}</Label>}
+    <Label tone={toneOf(row, isQuiet)}>{row.text}</Label>
+    {row.count && <Label tone="faint">{`  ${row.count}`}</Label>}
   </Label>
 );
 
-export const NewsTable = ({ rows }: { readonly rows: readonly NewsRow[] }) => {
+type NewsTableProps = { readonly rows: readonly NewsRow[]; readonly isQuiet?: boolean };
+
+export const NewsTable = ({ rows, isQuiet = false }: NewsTableProps) => {
   const hasAny = (name: 'nodes' | 'source'): boolean => rows.some((row) => row[name] !== '');
   const columns: Columns<NewsRow> = [
     { width: 'fit', gap: 2, align: 'right', tone: 'faint', cell: ({ time }) => time },
     hasAny('nodes') && { width: 'fit', gap: 2, tone: 'faint', cell: ({ nodes }) => nodes },
     hasAny('source') && { width: 'fit', gap: 2, cell: ({ source }) => source },
-    { cell: textCell },
+    { cell: (row) => textCell(row, isQuiet) },
   ];
   return <StaticTable columns={columns} items={rows} />;
 };
 
 export const NewsList = () => {
-  const { rows, omittedCount, hasHint } = newsPaneOf(useAppState(), useViewport());
+  const state = useAppState();
+  const { rows, omittedCount, hasHint } = newsPaneOf(state, useViewport());
   const omittedText = omittedCount > 0 ? ` (${omittedCount} more)` : '';
   return (
     <Stack paddingRight={1}>
-      <NewsTable rows={rows} />
+      <NewsTable rows={rows} isQuiet={!hasNewsOfProblem(state)} />
       {hasHint && (
         <Row paddingLeft={1}>
           <KeyHint command="view-events">{`shows all events${omittedText}, where enter opens the log at a log line`}</KeyHint>

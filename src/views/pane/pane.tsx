@@ -5,6 +5,7 @@ import type { ComponentType, PropsWithChildren } from 'react';
 import type { TargetAt } from '../../hooks/use-click.ts';
 import { useKeyLabel } from '../../hooks/use-key-label.ts';
 import { useDerived, useSelector } from '../../hooks/use-store.ts';
+import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import { isPaneImportant, paneRowsOf } from '../../state/pane/layout.ts';
 import { paneScopeOf } from '../../state/pane/scope.ts';
@@ -49,6 +50,8 @@ const CONTENTS: Readonly<Record<PaneTab, ComponentType<ScopeProps>>> = {
 
 /** The ends of the rule, and the key at its right. */
 const TAB_BAR_MARGINS = 12;
+/** The piece of rule after the tab of what is new, with its gap. */
+const SEPARATOR_COLUMNS = 2;
 
 /** Drops whole tabs until the others fit into `columns`: first those after the open one, then those before it. */
 const visibleTabs = (tabs: readonly PaneTab[], open: PaneTab, columns: number): readonly PaneTab[] =>
@@ -61,12 +64,17 @@ const TabBar = ({ name, open }: { readonly name: string; readonly open: PaneTab 
   const key = useKeyLabel('next-tab');
   const { columns } = useViewport();
   const title = `${clip(name, Math.floor(columns / 2))}:`;
-  const shownTabs = visibleTabs(tabs, open, columns - TAB_BAR_MARGINS - width(title));
-  // The list of what is new is about the whole cluster, so the name of the selected row stands after it.
+  const separator = ` ${useTheme().symbols.rule} `;
+  const shownTabs = visibleTabs(
+    tabs,
+    open,
+    columns - TAB_BAR_MARGINS - width(title) - (tabs[0] === NEWS_TAB ? SEPARATOR_COLUMNS : 0),
+  );
+  // The list of what is new is about the whole cluster, so a rule separates it from the selected row's name and tabs.
   const titleIndex = Number(shownTabs[0] === NEWS_TAB);
   const parts = (shownTabs as readonly (PaneTab | undefined)[]).toSpliced(titleIndex, 0, undefined);
   const textOf = (tab: PaneTab | undefined): string => {
-    if (tab === undefined) return `${' '.repeat(titleIndex)}${title} `;
+    if (tab === undefined) return `${separator.repeat(titleIndex)}${title} `;
     return tab === open ? `[${tab}]` : ` ${tab} `;
   };
   const toneOf = (tab: PaneTab | undefined) =>

@@ -34,6 +34,7 @@ import {
   nodeGroups,
   serviceStateText,
   shownServiceRow,
+  splitOffRemark,
   stepStatus,
   toneOf,
 } from './tree-text.ts';
@@ -149,6 +150,7 @@ const Service = ({ row: evaluatedRow, columns }: RowProps<ServiceRow>) => {
   const { verdict } = row.state;
   const isMarked = useSelector(({ ui }) => row.folded && row.instances.some(({ id }) => ui.marks.has(id)));
   const label = useSelector((state) => serviceStateText(state, row, stateColumns - GLYPH_COLUMNS));
+  const [stateLabel, remark] = splitOffRemark(label);
   const verdictColumns = Math.min(stateColumns, width(label) + GLYPH_COLUMNS);
   const needs = useSelector(needsByServiceOf).get(row.service.name) ?? [];
   const facts = useSelector((state) => displayedData(state).facts);
@@ -163,7 +165,8 @@ const Service = ({ row: evaluatedRow, columns }: RowProps<ServiceRow>) => {
         width={nameColumns}
       />
       {columns.needs > 0 && <Span width={columns.needs} text={needsText(needs, columns.needs - NEEDS_GAP)} />}
-      <Mark verdict={markOf(row.state)} label={label} width={verdictColumns} />
+      <Mark verdict={markOf(row.state)} label={stateLabel} width={verdictColumns - width(remark)} />
+      {remark && <Span text={remark} />}
       <Span tone="faint" width={stateColumns - verdictColumns} text={aside && `  ${aside}`} />
       {cells === undefined ? (
         columns.exceptions > 0 && <Exceptions instances={row.instances} />

@@ -59,13 +59,19 @@ const primaryText = ({ topology }: AppState, { state, instances }: ServiceRow): 
     : undefined;
 };
 
+const RESTART_REMARK = `, ${NEEDS_RESTART}`;
+
+/** Separates a state from its remark about a pending restart, which must not take the colour of health. */
+export const splitOffRemark = (text: string): readonly [state: string, remark: string] =>
+  text.endsWith(RESTART_REMARK) ? [text.slice(0, -RESTART_REMARK.length), RESTART_REMARK] : [text, ''];
+
 /** The forms of a healthy service's state, the longest first. A pending restart is a remark after the state. */
 const healthyTexts = (app: AppState, row: ServiceRow): readonly string[] => {
   const primary = primaryText(app, row);
   const isOutdated = row.instances.some((instance) => needsRestart(app, instance));
   const state = primary === undefined ? stateText(row.state) : `ok, ${primary}`;
   if (!isOutdated) return [state, firstClauseOf(state)];
-  return [`${state}, ${NEEDS_RESTART}`, `ok, ${NEEDS_RESTART}`];
+  return [`${state}${RESTART_REMARK}`, `ok${RESTART_REMARK}`];
 };
 
 /** The row with the states that the screen shows. */

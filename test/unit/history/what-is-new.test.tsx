@@ -1,6 +1,6 @@
 /** Tests the list of what is new: its entries, its place on the screen, and the way from an entry to the log. */
 
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { statusText } from '../../../src/commands/status/text.ts';
 import { topNews } from '../../../src/history/what-is-new.ts';
 import type { NewLine } from '../../../src/model/log.ts';
@@ -8,6 +8,7 @@ import type { Observation } from '../../../src/model/observation.ts';
 import type { Effect } from '../../../src/state/effects.ts';
 import { isPaneImportant, paneRowsOf } from '../../../src/state/pane/layout.ts';
 import { newsOf } from '../../../src/state/rows.ts';
+import { openScreen } from '../../helpers/frame.tsx';
 import { mount } from '../../helpers/mount.tsx';
 import { sampleStore } from '../../helpers/sample-cluster.ts';
 
@@ -31,9 +32,19 @@ it('shows a new line on a quiet day without a key, once for all nodes, and statu
   const lines = [{ text: 'Worker 7 suspended', count: 2 }];
   const store = storeWith('healthy', { node01: lines, node02: [{ text: 'Worker 9 suspended' }] });
   expect(mount(store, 120, 40).text()).toMatch(
-    /\[what is new\].*\n [\d:]{8} +node\[01-02\] +iam +Worker 7 suspended +3 times\n/u,
+    /\[what is new\] ─ chainfire: .*\n [\d:]{8} +node\[01-02\] +iam +Worker 7 suspended +3 times\n/u,
   );
   expect(statusText(store.getState().cluster)).toMatch(/What is new\n.*iam +Worker 7 suspended \(3 times\)/u);
+});
+
+it.each([
+  ['healthy', false],
+  ['quorum-lost', true],
+] as const)('a new error is bold only during a problem: %s', async (sample, isBold) => {
+  const store = storeWith(sample, { node01: [{ text: 'Worker suspended', priority: 3 }] });
+  const screen = await openScreen(store, 120, 40, { ascii: false, color: 'truecolor' });
+  onTestFinished(screen.close);
+  expect(screen.find('Worker suspended')).toMatchObject({ bold: isBold, color: 0xd9_48_0f });
 });
 
 it('gives a low pane to the selected row on a quiet day, but not in an incident', () => {

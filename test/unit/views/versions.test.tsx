@@ -1,10 +1,11 @@
 /** Tests how pending restarts and reboots are shown, filtered and marked. */
 
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { instancesOf } from '../../../src/model/lookup.ts';
 import { unitIn } from '../../../src/model/unit-state.ts';
 import type { NodeVersions, UnitVersion } from '../../../src/model/versions.ts';
 import { versionText } from '../../../src/state/versions.ts';
+import { openScreen } from '../../helpers/frame.tsx';
 import { mount } from '../../helpers/mount.tsx';
 import { sampleStore } from '../../helpers/sample-cluster.ts';
 
@@ -35,6 +36,13 @@ it('after an upgrade, filtering by "restart" and pressing Space marks only the i
   expect(screen.text()).toMatch(/fiberlb .*● ok, needs a restart .* mixed/u);
   expect(screen.press('/', ...'restart', '\r', ' ')).toMatch(/node02 +● ok +needs a restart .* 1\.4\.1/u);
   expect([...store.getState().ui.marks]).toEqual(['fiberlb@node02']);
+});
+
+it('a pending restart does not have the colour of health', async () => {
+  const screen = await openScreen(afterUpgrade().store, 140, 40, { ascii: false, color: 'truecolor' });
+  onTestFinished(screen.close);
+  expect(screen.find('ok, needs a restart').color).toBeDefined();
+  expect(screen.find('needs a restart').color).toBeUndefined();
 });
 
 it('names the node that needs a reboot, with the evidence', () => {
