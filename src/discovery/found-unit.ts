@@ -42,8 +42,8 @@ export type FoundUnit = {
   readonly isPulledIn?: true;
   /** The node has booted recently, and the unit is queued or starting for the first time since. */
   readonly isStartingAtBoot?: true;
-  /** The unit was read within a minute of its start, so it may not have opened its ports yet. */
-  readonly hasJustStarted?: true;
+  /** The unit was last read within three minutes of its start. */
+  readonly hasJustStarted?: true | undefined;
   /** systemd has started, queued or skipped the unit in this boot, or has cancelled it because a requirement failed. */
   readonly wasRequested?: true;
   /** The unit has `ExecStop=`, or is active and has processes. */

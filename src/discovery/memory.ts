@@ -381,7 +381,7 @@ export const withMemory = (
     const mergedChecks = mergeChecks(discovery, service, saved, checks.get(service.name));
     const { needs, sameNodeNeeds, needsToSave } = mergeNeeds(context, service, saved);
     const members = mergeMembers(discovery, service, saved);
-    const turnsMs = takesTurnsMs(discovery, members, saved?.takesTurnsMs, nowMs);
+    const turnsMs = takesTurnsMs(discovery, members, saved, nowMs);
     const mergedService: DraftService = {
       ...members,
       needs,

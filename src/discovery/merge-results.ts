@@ -80,6 +80,7 @@ const mergeUnits = (
     if (storedUnit)
       units.set(unit.unit, {
         ...withRelationsOf(storedUnit, [storedUnit, unit]),
+        hasJustStarted: unit.hasJustStarted,
         ...(configuration && { configuration }),
         ...(dependsOn?.length && { dependsOn }),
         ...(composeProject && { composeProject }),

@@ -222,7 +222,8 @@ const accountsIn = (lines: readonly string[]): ReadonlyMap<string, string> => {
   return accounts;
 };
 
-const JUST_STARTED_US = 60_000_000;
+/** A slow start takes about a minute, and an open console may need another one to notice the new port. */
+const JUST_STARTED_US = 180_000_000;
 
 /** When a node was read. `listedUs` is its uptime just before its processes were listed, in microseconds. */
 type ReadAt = { readonly isBootRecent: boolean; readonly listedUs: number };

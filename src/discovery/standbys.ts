@@ -34,35 +34,43 @@ const activeMembers = ({ nodes }: DiscoveryResult, { ports }: DraftService): rea
     .filter(({ node, running }) => ports.get(node)?.some((port) => running?.has(openPortEntry(port)) ?? true))
     .map(({ node }) => node);
 
-/** Whether one of the members was read just after its start, when it may only have seemed to be a standby. */
-const hasYoungMember = (
-  { nodes }: DiscoveryResult,
-  { unit }: DraftService,
-  members: readonly NodeName[],
-): boolean =>
-  nodes
-    .filter(({ node }) => members.includes(node))
-    .some((findings) => runsUnit({ units: findings.units.filter((one) => one.hasJustStarted) }, unit.unit));
+/** What the last run has saved: the result of `takesTurnsMs`, and the ports of each member. */
+type SavedTurns = {
+  readonly takesTurnsMs?: number | undefined;
+  readonly nodes: readonly { readonly node: NodeName; readonly ports: readonly number[] }[];
+};
+
+/** Whether a supposed standby has opened a port just after its start, and so was only slow to start. */
+const hasSlowStarter = (discovery: DiscoveryResult, service: DraftService, saved: SavedTurns): boolean => {
+  const newcomers = activeMembers(discovery, service).filter((active) =>
+    saved.nodes.some(({ node, ports }) => node === active && ports.length === 0),
+  );
+  return discovery.nodes
+    .filter(({ node }) => newcomers.includes(node))
+    .some(({ units }) => runsUnit({ units: units.filter((one) => one.hasJustStarted) }, service.unit.unit));
+};
 
 /**
  * Returns when the service was last seen with at most one active member, after it has had a standby; undefined if its
- * members do not take turns. `service` includes the remembered ports, and `savedMs` is the last result.
+ * members do not take turns. `service` includes the remembered ports.
  */
 export const takesTurnsMs = (
   discovery: DiscoveryResult,
   service: DraftService,
-  savedMs: number | undefined,
+  saved: SavedTurns | undefined,
   nowMs: number,
 ): number | undefined => {
-  const active = activeMembers(discovery, service);
-  if (savedMs === undefined) {
+  const activeCount = activeMembers(discovery, service).length;
+  if (saved?.takesTurnsMs === undefined) {
     const holders = [...service.ports.values()].filter(({ length }) => length > 0);
-    return holders.length === 1 && active.length === 1 && idleMembers(discovery, service).length > 0
+    return holders.length === 1 && activeCount === 1 && idleMembers(discovery, service).length > 0
       ? nowMs
       : undefined;
   }
-  if (active.length <= 1) return nowMs;
-  return nowMs - savedMs < SHARED_MS && !hasYoungMember(discovery, service, active) ? savedMs : undefined;
+  if (activeCount <= 1) return nowMs;
+  const mayBeSwitchover =
+    nowMs - saved.takesTurnsMs < SHARED_MS && !hasSlowStarter(discovery, service, saved);
+  return mayBeSwitchover ? saved.takesTurnsMs : undefined;
 };
 
 /** Makes the port checks of members that take turns group checks, and otherwise keeps them away from idle members. */

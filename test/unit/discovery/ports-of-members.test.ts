@@ -3,6 +3,7 @@
 import { expect, it } from 'vitest';
 import { draftOf } from '../../../src/discovery/draft.ts';
 import { type Memory, withMemory } from '../../../src/discovery/memory.ts';
+import { mergeNodeFindings } from '../../../src/discovery/merge-results.ts';
 import type { NodeFindings } from '../../../src/discovery/node-findings.ts';
 import { parseUnits } from '../../../src/discovery/node-queries.ts';
 import { toDiscoveredTopology } from '../../../src/discovery/to-topology.ts';
@@ -18,7 +19,11 @@ const unitRunningFor = (unit: string, seconds: number) => {
 };
 
 /** Returns a function that runs discovery, in which the members at `listening` have the port 9283. */
-const discoveryWithMemory = (unit = 'manager', unitOn = (_: number) => unit, runningSeconds = 3600) => {
+const discoveryWithMemory = (
+  unit = 'manager',
+  unitOn = (_: number) => unit,
+  runningSeconds = (_: number) => 3600,
+) => {
   let saved: Memory | undefined;
   return (listening: readonly number[], nowMs = 0) => {
     const nodes = [1, 2, 3].map((number) => ({
@@ -26,7 +31,7 @@ const discoveryWithMemory = (unit = 'manager', unitOn = (_: number) => unit, run
         ...listenerLines('ssh', 22),
         ...(listening.includes(number) ? listenerLines(unitOn(number), 9283) : []),
       ]),
-      units: unitRunningFor(unitOn(number), runningSeconds),
+      units: unitRunningFor(unitOn(number), runningSeconds(number)),
     }));
     const choices =
       listening.length > 0 ? [{ check: { id: 'port', kind: 'tcp', port: 9283 } as const, source: '' }] : [];
@@ -68,8 +73,21 @@ it('stops taking members for standbys once they have listened side by side for s
 });
 
 it('stops taking members for standbys at once, if they had only just started', () => {
-  const discover = discoveryWithMemory('api', undefined, 5);
+  const discover = discoveryWithMemory('api', undefined, () => 5);
   expect([[1], [1, 2, 3]].map((listening) => discover(listening))).toEqual(['any member', 'every member']);
+});
+
+it('allows for a switchover to an old standby, even if the active member has only just started', () => {
+  const discover = discoveryWithMemory('manager', undefined, (number) => (number === 1 ? 5 : 3600));
+  expect([[1], [1, 2]].map((listening) => discover(listening))).toEqual(['any member', 'any member']);
+});
+
+it('forgets that a unit has just started when it is read again later', () => {
+  const [early, late] = [5, 3600].map((seconds) => unitRunningFor('manager', seconds));
+  const findings = { ...syntheticNode(1, {}), units: early ?? [] };
+  expect(findings.units[0]?.hasJustStarted).toBe(true);
+  const { units } = mergeNodeFindings(findings, { units: late ?? [] }, new Set());
+  expect(units.map(({ hasJustStarted }) => hasJustStarted)).toEqual([undefined]);
 });
 
 it('expects the port of known software of every member', () => {
