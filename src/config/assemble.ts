@@ -308,7 +308,7 @@ export const assembleConfig = (
     files: [source?.path, topologyFile, ...(selection.files ?? []), ...files.paths].filter(
       (path) => path !== undefined,
     ),
-    notes: notes.length > 0 ? notes : undefined,
+    notes,
     clusterFlags: options.clusterFlags,
     cluster: inventory.cluster,
     topology: withUserChecks(context, topology, inventories),

@@ -16,7 +16,7 @@ import { type Verb, verbs } from '../model/actions/verbs.ts';
 import type { InstanceState, Verdict } from '../model/cluster.ts';
 import { instanceSubject } from '../model/finding.ts';
 import { type InstanceId, instanceId, type NodeName } from '../model/inventory.ts';
-import { instanceAt, instancesOf, subjectUnit } from '../model/lookup.ts';
+import { instanceAt, instancesOf, isSystemdSilent, subjectUnit } from '../model/lookup.ts';
 import type { UnitFacts } from '../model/observation.ts';
 import { parseResourceRef, type ResourceRef } from '../model/resource-ref.ts';
 import { sentenceList } from '../model/text/phrases.ts';
@@ -247,10 +247,12 @@ export const resolveShellNode = (state: AppState): { readonly node: NodeName } |
   return targets.length > 1 ? `${note}; choose one` : 'choose a node, or what is on it';
 };
 
-/** Returns the verb of the command `start`. Like `plasmatop start`, it brings up a whole node with its boot steps. */
+/** Returns the verb of the command `start`. Like `plasmatop start`, it brings up a node on which no service has failed. */
 export const startVerb = (state: AppState): Verb => {
   const ref = parseResourceRef(selectedSubject(state));
   if (ref?.kind !== 'node' || markedTargets(state).length > 0) return 'start';
+  // In rescue mode systemd does not answer, and the guard allows only a bring-up.
+  if (isSystemdSilent(state.facts.connections.get(ref.node))) return 'bring-up';
   return chooseVerb(state.cluster, 'start', [ref]).verb === 'bring-up' ? 'bring-up' : 'start';
 };
 

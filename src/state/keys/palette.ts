@@ -8,7 +8,7 @@ import type { ActionTarget } from '../../model/action.ts';
 import { targetPhrase, verbPhrase } from '../../model/actions/action-name.ts';
 import { REBOOT } from '../../model/actions/custom-command.ts';
 import { isVerb, type Verb } from '../../model/actions/verbs.ts';
-import { membersOf, nodeByName } from '../../model/lookup.ts';
+import { membersOf } from '../../model/lookup.ts';
 import { parseResourceRef } from '../../model/resource-ref.ts';
 import { parseClock } from '../../model/text/clock-time.ts';
 import { fuzzySearch, type Hit } from '../../model/text/fuzzy.ts';
@@ -22,7 +22,7 @@ import { resolveShellNode, rowVerb, startVerb } from '../resolve-target.ts';
 import { requestFor } from '../rollouts.ts';
 import { selectedSubject } from '../rows.ts';
 import { type AppState, isThisHost, type ResourceId } from '../state.ts';
-import { subjectOf } from '../subjects.ts';
+import { subjectOf, targetOf } from '../subjects.ts';
 import { isUnnamedLevel } from '../tree/rows.ts';
 import { timerJobRequest } from '../unit-commands.ts';
 import { availability, type Binding, bindingsOf, type Command, liveBindings, titleOf } from './bindings.ts';
@@ -61,8 +61,6 @@ const ROW_PHRASES: Partial<Record<Command | Verb, (title: string, row: string, s
   {
     logs: (title, row) => `${title} of ${row}`,
     shell: (title, row, state) => `${title} on ${row}${isThisHost(state) ? '' : ' (ssh)'}`,
-    // The next steps and the confirmations call the start of a whole node a bring-up, so people search for that.
-    start: (title, row, { inventory }) => `${title} ${row}${nodeByName(inventory, row) ? ' (bring up)' : ''}`,
   };
 
 const withRow = (state: AppState, command: Command | Verb, title: string, row: string | undefined): string =>
@@ -90,11 +88,15 @@ const entryText = (state: AppState, binding: Binding, name: Command | Verb): str
 };
 
 /** Returns " (deps)" for a command whose synonym begins with the first typed word, so that the search finds it. */
-const synonymNote = ({ synonyms = [] }: Binding, typed: string): string => {
+const synonymNote = (synonyms: readonly string[], typed: string): string => {
   const [firstWord = ''] = typed.toLowerCase().split(' ');
   const synonym = firstWord.length > 1 && synonyms.find((word) => word.startsWith(firstWord));
   return synonym ? ` (${synonym})` : '';
 };
+
+/** The next steps call the start of a whole node a bring-up, so people search for that. */
+const synonymsOn = ({ command, synonyms = [] }: Binding, row: ResourceId | undefined): readonly string[] =>
+  command === 'start' && parseResourceRef(row)?.kind === 'node' ? [verbPhrase('bring-up')] : synonyms;
 
 const NAVIGATION: readonly Command[] = ['open', 'back', 'close', 'fold', 'unfold', 'next-problem'];
 
@@ -118,7 +120,7 @@ const keyEntries = (state: AppState, typed: string): readonly PaletteEntry[] => 
       const label = entryText(state, binding, name);
       return {
         id: `${name} ${label}`,
-        text: `${label}${synonymNote(binding, typed)}`,
+        text: `${label}${synonymNote(synonymsOn(binding, selectedSubject(state)), typed)}`,
         historyText: label,
         kind: binding.kind === 'tab' || ['next-steps', 'impact'].includes(binding.command) ? 'view' : '',
         verb: binding.risk && titleOf(state, binding),
@@ -183,8 +185,14 @@ const COMMANDS_BY_TARGET_KIND: Readonly<Record<ActionTarget['kind'], readonly Co
   node: ['logs', 'shell', 'reboot', 'restart', 'start', 'stop', 'reset-failed'],
 };
 
+/** Moves the targets on the selected row's node to the front, so that they win among equal matches. */
+const selectedNodeFirst = (state: AppState, targets: readonly ActionTarget[]): readonly ActionTarget[] => {
+  const selectedNode = targetOf(selectedSubject(state))?.node;
+  return targets.toSorted((a, b) => Number(b.node === selectedNode) - Number(a.node === selectedNode));
+};
+
 /** Returns entries such as "restart iam on node02" for every target, whichever row is selected. */
-const otherTargetEntries = (state: AppState): readonly PaletteEntry[] => {
+const otherTargetEntries = (state: AppState, typed: string): readonly PaletteEntry[] => {
   const onDetailPage = bindingsOf(state).filter(({ scopes }) => scopes.includes('detail'));
   const bindings = new Map(onDetailPage.map((binding) => [binding.command, binding]));
   const entry = (command: Command, on: ResourceId, row: string) => {
@@ -195,7 +203,8 @@ const otherTargetEntries = (state: AppState): readonly PaletteEntry[] => {
     const label = withRow(state, command, title, row);
     return {
       id: `${name} ${label}`,
-      text: label,
+      text: `${label}${command === 'start' ? synonymNote(synonymsOn(binding, on), typed) : ''}`,
+      historyText: label,
       kind: '',
       verb: binding.risk && title,
       chord: binding.chords[0],
@@ -208,7 +217,7 @@ const otherTargetEntries = (state: AppState): readonly PaletteEntry[] => {
     ...state.topology.services
       .filter(({ name }) => membersOf(state.cluster, name).length > 1)
       .flatMap(({ name }) => entry('reload', `service:${name}`, name)),
-    ...allTargets(state).flatMap((target) =>
+    ...selectedNodeFirst(state, allTargets(state)).flatMap((target) =>
       COMMANDS_BY_TARGET_KIND[target.kind].flatMap((command) =>
         entry(command, subjectOf(target), targetPhrase(target)),
       ),
@@ -266,7 +275,7 @@ export const paletteHits = oncePerState((state): readonly PaletteHit[] => {
   const places = placeEntries(withoutPalette);
   const mainEntries = [...enabled, ...places, ...scenarioEntries(withoutPalette), ...disabled];
   // Without a search text, the list would contain every command for every target.
-  const otherTargets = isSearching ? otherTargetEntries(withoutPalette) : [];
+  const otherTargets = isSearching ? otherTargetEntries(withoutPalette, palette.text.trim()) : [];
   const mainIds = new Set(mainEntries.map(({ id }) => id));
   const entries = [...mainEntries, ...otherTargets.filter(({ id }) => !mainIds.has(id))];
   const hits = fuzzySearch(palette.text, entries, ({ text }) => text, weightOf).filter(

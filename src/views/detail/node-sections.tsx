@@ -15,6 +15,7 @@ import { formatAge } from '../../model/text/durations.ts';
 import { plural, sentenceList } from '../../model/text/phrases.ts';
 import { formatSize } from '../../model/text/quantities.ts';
 import { HOST_FRESH_MS } from '../../state/figures.ts';
+import { nodeUptimeMs } from '../../state/node-meters.ts';
 import { displayedData } from '../../state/state.ts';
 import { Field, Section, useIsPreview } from '../parts/page.tsx';
 import { ItemsField, Note } from './fields.tsx';
@@ -164,10 +165,12 @@ const throughputText = (devices: readonly Throughput[], [inputVerb, outputVerb]:
 /** Shows the uptime, the kernel and the throughput. Renders nothing if the reading is missing, or is an error text. */
 const ActivityFields = ({ node }: { readonly node: NodeName }) => {
   const activity = useSelector(({ activities }) => activities?.get(node));
+  const systemdUptimeMs = useSelector((state) => nodeUptimeMs(state, node));
   if (typeof activity !== 'object') return null;
+  const uptimeMs = systemdUptimeMs ?? activity.uptimeMs;
   return (
     <>
-      <Field label="uptime">{activity.uptimeMs !== undefined && formatAge(activity.uptimeMs)}</Field>
+      <Field label="uptime">{uptimeMs !== undefined && formatAge(uptimeMs)}</Field>
       <Field label="kernel">{activity.kernel}</Field>
       <Field label="network">{throughputText(activity.network, ['receives', 'sends'])}</Field>
       <Field label="disk I/O">{throughputText(activity.disks, ['reads', 'writes'])}</Field>

@@ -53,13 +53,13 @@ it('after a confirmed stop of a service, start restores only that unit, and brin
   await screen.until(/● start chainfire@node02[\s\S]*up in \d+ s/u);
   expect(await readUnitProperty(cluster, 'node02', 'flaredb')).toBe('inactive');
 
-  expect(withoutLayout(await screen.press(...paletteKeys('bring up node02')))).toContain(
+  expect(withoutLayout(await screen.press(...paletteKeys('bring up')))).toContain(
     'sudo -n systemctl start --no-block -- flaredb.service +4 units',
   );
   await confirmDialog(screen);
   await screen.until(/brought back flaredb, iam and 3 steps in \d+ s/u);
   await screen.until(HEALTHY);
-  expect(await screen.press(...paletteKeys('bring up node02'))).toContain('nothing is down on node02');
+  expect(await screen.press(...paletteKeys('bring up'))).toContain('nothing is down on node02');
   expect(audit()).toMatchObject(
     ['stop', 'start', 'bring-up'].flatMap((verb) => [
       { verb, phase: 'intent', node: 'node02' },

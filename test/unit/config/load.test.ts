@@ -482,7 +482,7 @@ describe('the discovered topology', () => {
 
   it('settings for services do not prevent discovery, and a service that it has not found is noted', () => {
     write('plasmatop.yaml', 'nodes: [a]\nservices: { web: { slow: 1s }, wep: { slow: 1s } }');
-    expect(loadValid({})).toMatchObject({ needsDiscovery: true, notes: undefined });
+    expect(loadValid({})).toMatchObject({ needsDiscovery: true, notes: [] });
     const { topology, notes } = loadValid({ discovered });
     expect(topology.name).toBe('shop');
     expect(notes).toMatchObject([{ line: 2, message: expect.stringContaining('there is no service wep') }]);

@@ -114,6 +114,19 @@ describe('the target of a start', () => {
     expect(verbAfter('quorum-lost', '2', 'j')).toBe('start');
   });
 
+  it('the start of a node whose systemd is silent is a bring-up, even if a service had failed there', () => {
+    const store = sampleStore('quorum-lost');
+    for (const chord of ['2', 'j']) press(store, [chord]);
+    const state = store.getState();
+    const failure = { kind: 'no-systemd', detail: 'rescue mode', remedy: '' } as const;
+    const connections = new Map(state.facts.connections).set('node02', {
+      state: 'failed',
+      failure,
+      sinceMs: state.nowMs,
+    });
+    expect(startVerb({ ...state, facts: { ...state.facts, connections } })).toBe('bring-up');
+  });
+
   it('a start does not target a unit that systemd keeps restarting, and suggests a restart instead', () => {
     const { world, store, advanceTo } = watchBoot({ scenario: 'stuck-restart' });
     advanceTo(5000);

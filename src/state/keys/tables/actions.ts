@@ -113,7 +113,7 @@ export const RARE_ACTION_KEYS = [
   ),
   verbKey(
     'start',
-    'Start the selected service or step, and clear its failed state. On the row of a node: bring up everything that should run there.',
+    'Start the selected service or step, and clear its failed state. On the row of a node: its enabled services and its boot steps, or only its services if one has failed.',
     startVerb,
   ),
   verbKey(

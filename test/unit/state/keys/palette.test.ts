@@ -100,8 +100,11 @@ describe('the command palette', () => {
     });
   });
 
-  it('the words "bring up" find the start of the selected node first', () => {
-    const { store } = openPalette('healthy', ['2', 'j']);
+  it.each([
+    ['the node', ['2', 'j']],
+    ['an instance', SELECT_NODE02],
+  ])('the words "bring up" find the start of the selected node first, on the row of %s', (_, keys) => {
+    const { store } = openPalette('healthy', keys);
     typeText(store, 'bring up');
     expect(paletteHits(store.getState())[0]?.item.text).toBe('start node02 (bring up)');
   });
