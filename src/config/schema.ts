@@ -112,7 +112,7 @@ const commandSchema = strict({
   ),
   reboots: key(
     z.boolean(),
-    'true: the command reboots the node, and has succeeded only when the node has booted again. This needs changes: true, and no services. Default: false.',
+    'true: the command reboots the node, and has succeeded only when the node has booted again. This needs changes: true, and no services. A soft reboot is recognised with systemd 256 or newer. Default: false.',
   ),
   timeout: key(
     durationSchema,

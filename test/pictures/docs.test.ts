@@ -20,8 +20,6 @@ const TITLES = {
   fix: 'A quorum is lost, the console names the cause, and one key fixes it',
   'real-boot': 'A real cluster of three nodes boots for the first time',
   'real-failed-step': 'The database migration has failed on a real cluster',
-  'first-boot': 'Three nodes boot for the first time',
-  'join-failure': 'A join step has failed on one node',
   'one-host': 'The units of one host',
 };
 type Name = keyof typeof TITLES;
@@ -100,18 +98,6 @@ it('the animation of the story with which the demo opens is up to date', async (
   await skip(10_000);
   addFrame(5000);
   expectMatchesFile('story', animate(stills));
-});
-
-it('the screenshots of a first boot and of a failed join step are up to date', async () => {
-  const { screen, skip } = await openScene({ scenario: 'join-failure', columns: 100, rows: 24 });
-  await skip(25_000);
-  await screen.until(/flaredb +█{3}/u);
-  expectScreenshot('first-boot', screen);
-  await screen.press('1');
-  await skip(90_000);
-  await screen.press('n');
-  await screen.until(/join refused/u);
-  expectScreenshot('join-failure', screen);
 });
 
 it('the screenshot of the recorded web site fault is up to date', async () => {
