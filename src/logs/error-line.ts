@@ -13,9 +13,17 @@ const ERROR_NAME = /\bE[A-Z]{4,}\b|[a-z](?:Error|Exception)\b/u;
 const REASON =
   /\b(?:refused|denied|rejected|forbidden|unauthori[sz]ed|invalid|incorrect|wrong|illegal|bad|corrupt(?:ed)?|missing|mismatch|conflict(?:s|ing)|expired|unreachable|unknown|unrecogni[sz]ed|unsupported|undefined|in use|too (?:many|few|large|long)|out of memory|no (?:such|space|route)|(?:not|\w+n't) (?:found|permitted|allowed|exist|match|known|running|resolve)|already (?:exists|been)|authentication (?:failed|required))\b/iu;
 
+/** A session id in base64, as Dovecot writes it. Its `+` and `/` can set off letters that look like an error's name. */
+const SESSION_ID = /<[A-Za-z0-9+/]{16,64}>/gu;
+
+const withoutSessionIds = (text: string): string => text.replaceAll(SESSION_ID, '<>');
+
 export const statesReason = (text: string): boolean => REASON.test(text);
 
-export const isErrorText = (text: string): boolean => ERROR_TEXT.test(text) || ERROR_NAME.test(text);
+const namesError = (text: string): boolean => ERROR_NAME.test(withoutSessionIds(text));
+
+export const isErrorText = (text: string): boolean =>
+  ERROR_TEXT.test(withoutSessionIds(text)) || namesError(text);
 
 /** Whether the line is an error, by its priority or its text. */
 export const isError = ({ priority, text }: LogLine): boolean =>
@@ -66,7 +74,7 @@ const LEVELS = [
 
 /** The syslog priority of the level that a program has written into its line; undefined if there is none. */
 export const levelOf = (text: string): number | undefined =>
-  [...text.slice(0, hasFields(text) ? 2000 : 80).matchAll(LEVEL_NOTATIONS)]
+  [...withoutSessionIds(text.slice(0, hasFields(text) ? 2000 : 80)).matchAll(LEVEL_NOTATIONS)]
     .map(([, ...names]) => LEVELS.find(([pattern]) => pattern.test(names.join('')))?.[1])
     .find(Boolean);
 
@@ -94,6 +102,6 @@ export const blamesPeer = ({ text }: Pick<LogLine, 'text'>): boolean =>
 
 /** The line's syslog priority, or a worse level that its text states. Most programs log all lines at one priority. */
 export const severityOf = ({ text, priority }: Pick<LogLine, 'text' | 'priority'>): number =>
-  Math.min(priority, levelOf(text) ?? (ERROR_NAME.test(text) ? ERROR : priority));
+  Math.min(priority, levelOf(text) ?? (namesError(text) ? ERROR : priority));
 
 export const mayExplain = (line: LogLine): boolean => line.priority <= WARNING || isError(line);
