@@ -56,7 +56,7 @@ describe('an action', () => {
     await sh(NODE, `touch ${file}`);
     await session.until(pattern`${restartStep('fiberlb', 'node02')}`);
     await session.press('esc');
-    await pressAndConfirm(session, paletteKeys(`start ${NODE}`), `Bring up ${NODE}`);
+    await pressAndConfirm(session, paletteKeys('bring up'), `Bring up ${NODE}`);
     await session.until(/brought back fiberlb/);
     expect(await fiberlbState()).toBe('active');
   });
