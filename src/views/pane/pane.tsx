@@ -50,7 +50,7 @@ const CONTENTS: Readonly<Record<PaneTab, ComponentType<ScopeProps>>> = {
 
 /** The ends of the rule, and the key at its right. */
 const TAB_BAR_MARGINS = 12;
-/** The piece of rule after the tab of what is new, with its gap. */
+/** The vertical line after the tab of what is new, with its gap. */
 const SEPARATOR_COLUMNS = 2;
 
 /** Drops whole tabs until the others fit into `columns`: first those after the open one, then those before it. */
@@ -64,13 +64,13 @@ const TabBar = ({ name, open }: { readonly name: string; readonly open: PaneTab 
   const key = useKeyLabel('next-tab');
   const { columns } = useViewport();
   const title = `${clip(name, Math.floor(columns / 2))}:`;
-  const separator = ` ${useTheme().symbols.rule} `;
+  const separator = ` ${useTheme().symbols.branch.down} `;
   const shownTabs = visibleTabs(
     tabs,
     open,
     columns - TAB_BAR_MARGINS - width(title) - (tabs[0] === NEWS_TAB ? SEPARATOR_COLUMNS : 0),
   );
-  // The list of what is new is about the whole cluster, so a rule separates it from the selected row's name and tabs.
+  // The list of what is new is about the whole cluster, so a line separates it from the selected row's name and tabs.
   const titleIndex = Number(shownTabs[0] === NEWS_TAB);
   const parts = (shownTabs as readonly (PaneTab | undefined)[]).toSpliced(titleIndex, 0, undefined);
   const textOf = (tab: PaneTab | undefined): string => {
