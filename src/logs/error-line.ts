@@ -13,8 +13,11 @@ const ERROR_NAME = /\bE[A-Z]{4,}\b|[a-z](?:Error|Exception)\b/u;
 const REASON =
   /\b(?:refused|denied|rejected|forbidden|unauthori[sz]ed|invalid|incorrect|wrong|illegal|bad|corrupt(?:ed)?|missing|mismatch|conflict(?:s|ing)|expired|unreachable|unknown|unrecogni[sz]ed|unsupported|undefined|in use|too (?:many|few|large|long)|out of memory|no (?:such|space|route)|(?:not|\w+n't) (?:found|permitted|allowed|exist|match|known|running|resolve)|already (?:exists|been)|authentication (?:failed|required))\b/iu;
 
-/** A session id in base64, as Dovecot writes it. Its `+` and `/` can set off letters that look like an error's name. */
-const SESSION_ID = /<[A-Za-z0-9+/]{16,64}>/gu;
+/**
+ * A session id in base64, as Dovecot writes it after a process id or `session=`. Its `+` and `/` can set off letters
+ * that look like an error's name.
+ */
+const SESSION_ID = /(?<=\d>|session=)<[A-Za-z0-9+/]{16,64}>/gu;
 
 const withoutSessionIds = (text: string): string => text.replaceAll(SESSION_ID, '<>');
 
@@ -74,7 +77,11 @@ const LEVELS = [
 
 /** The syslog priority of the level that a program has written into its line; undefined if there is none. */
 export const levelOf = (text: string): number | undefined =>
-  [...withoutSessionIds(text.slice(0, hasFields(text) ? 2000 : 80)).matchAll(LEVEL_NOTATIONS)]
+  [
+    ...withoutSessionIds(text)
+      .slice(0, hasFields(text) ? 2000 : 80)
+      .matchAll(LEVEL_NOTATIONS),
+  ]
     .map(([, ...names]) => LEVELS.find(([pattern]) => pattern.test(names.join('')))?.[1])
     .find(Boolean);
 

@@ -24,3 +24,15 @@ it.each(['ERWIFS/4QGu1AQAAd6zyUw', 'bad+LrJ5OGstAAAANKcwsw', 'ERR/LrJ5OGstAAAANK
 it('an error after a session id still counts', () => {
   expect(reportsFailure(lineOf('ERWIFS/4QGu1AQAAd6zyUw', 'open(/var/mail/alice): EACCES'))).toBe(true);
 });
+
+it('a login is no error, although its session id looks like one', () => {
+  const text = 'imap-login: Login: user=<alice>, method=PLAIN, session=<ERWIFS/4QGu1AQAA>';
+  expect(reportsFailure({ ...lineOf('', ''), text })).toBe(false);
+});
+
+it.each(['#<NotImplementedError>', '<UnknownOperationException/>'])(
+  '%s is not taken for a session id',
+  (name) => {
+    expect(reportsFailure({ ...lineOf('', ''), text: `job ended: ${name}` })).toBe(true);
+  },
+);
