@@ -5,7 +5,6 @@
  * node for a shell.
  */
 
-import { chooseVerb } from '../act/plan/choose-verb.ts';
 import { isOffered, REQUIRED_STATES } from '../act/plan/eligibility.ts';
 import { runGuard } from '../act/plan/steps.ts';
 import { predictBringUp } from '../diagnose/health/units-to-start.ts';
@@ -16,7 +15,7 @@ import { type Verb, verbs } from '../model/actions/verbs.ts';
 import type { InstanceState, Verdict } from '../model/cluster.ts';
 import { instanceSubject } from '../model/finding.ts';
 import { type InstanceId, instanceId, type NodeName } from '../model/inventory.ts';
-import { instanceAt, instancesOf, isSystemdSilent, subjectUnit } from '../model/lookup.ts';
+import { instanceAt, instancesOf, subjectUnit } from '../model/lookup.ts';
 import type { UnitFacts } from '../model/observation.ts';
 import { parseResourceRef, type ResourceRef } from '../model/resource-ref.ts';
 import { sentenceList } from '../model/text/phrases.ts';
@@ -189,20 +188,20 @@ const resolveRerun = (state: AppState, ref: ResourceRef): ResolvedTarget => {
 };
 
 /** Chooses the row's node, or else the only node on which a bring-up would start something. */
-const resolveBringUp = (state: AppState, ref: ResourceRef): ResolvedTarget => {
-  if (ref.kind === 'node') return { targets: [ref] };
-  if ('node' in ref)
+const resolveBringUp = (state: AppState, ref: ResourceRef | undefined): ResolvedTarget => {
+  if (ref?.kind === 'node') return { targets: [ref] };
+  if (ref !== undefined && 'node' in ref)
     return { targets: [{ kind: 'node', node: ref.node }], note: `the node of ${targetShortName(ref)}` };
   const { units, conditions } = displayedData(state).facts;
-  const [node, ...otherNodes] = state.inventory.nodes.filter((node) => {
+  const nodes = state.inventory.nodes.flatMap((node) => {
     const snapshot = units.get(node.name);
-    return (
-      snapshot && predictBringUp(state.topology, node, snapshot, conditions.get(node.name)).starts.length
-    );
+    const prediction = snapshot && predictBringUp(state.topology, node, snapshot, conditions.get(node.name));
+    return prediction?.starts.length ? [node.name] : [];
   });
-  return node === undefined || otherNodes.length > 0
-    ? noTarget()
-    : { targets: [{ kind: 'node', node: node.name }], note: 'the only node that needs it' };
+  const [node] = nodes;
+  if (node === undefined) return noTarget('no node has anything to bring up');
+  if (nodes.length > 1) return noTarget(`${withNames(`${nodes.length} nodes need it`, nodes)}; choose one`);
+  return { targets: [{ kind: 'node', node }], note: 'the only node that needs it' };
 };
 
 /** Returns the targets of a verb on the selected row. Marks are not considered. */
@@ -213,10 +212,10 @@ export const resolveTarget = (state: AppState, verb: Verb): ResolvedTarget => {
   if (nodes !== undefined && ref?.kind === 'service') {
     const note = `this row has ${nodes.length} nodes`;
     const targets = nodes.map((node) => instanceSubject({ service: ref.service, node }));
-    return verb === 'bring-up' ? noTarget() : { targets, note };
+    return verb === 'bring-up' ? noTarget(`${note}; choose one`) : { targets, note };
   }
-  if (ref === undefined) return noTarget();
   if (verb === 'bring-up') return resolveBringUp(state, ref);
+  if (ref === undefined) return noTarget();
   const { requiredState } = verbs[verb];
   if (requiredState !== undefined) return resolveByCondition(state, ref, verb, requiredState);
   // A triggered one-shot unit, such as a timer's job, can be rerun without having failed, so it resolves as a restart.
@@ -245,15 +244,6 @@ export const resolveShellNode = (state: AppState): { readonly node: NodeName } |
   const target = targetOf(subject) ?? (targets.length === 1 ? targets[0] : undefined);
   if (target !== undefined) return { node: target.node };
   return targets.length > 1 ? `${note}; choose one` : 'choose a node, or what is on it';
-};
-
-/** Returns the verb of the command `start`. Like `plasmatop start`, it brings up a node on which no service has failed. */
-export const startVerb = (state: AppState): Verb => {
-  const ref = parseResourceRef(selectedSubject(state));
-  if (ref?.kind !== 'node' || markedTargets(state).length > 0) return 'start';
-  // In rescue mode systemd does not answer, and the guard allows only a bring-up.
-  if (isSystemdSilent(state.facts.connections.get(ref.node))) return 'bring-up';
-  return chooseVerb(state.cluster, 'start', [ref]).verb === 'bring-up' ? 'bring-up' : 'start';
 };
 
 /**

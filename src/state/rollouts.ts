@@ -25,7 +25,7 @@ import { planningState } from './unit-preview.ts';
 
 /** Returns the request for a verb: on the marked rows, or else on the selected row. Undefined without a target. */
 export const requestFor = (state: AppState, verb: Verb): ActionRequest | RolloutRequest | undefined => {
-  const marked = markedTargets(state);
+  const marked = markedTargetsFor(state, verb);
   const targets = marked.length > 0 ? marked : resolveTarget(state, verb).targets;
   const [target] = targets;
   if (target === undefined || targets.length === 1) return target && { verb, target };
@@ -33,6 +33,10 @@ export const requestFor = (state: AppState, verb: Verb): ActionRequest | Rollout
     marked.length > 0 ? `${marked.length} marked` : `${targetShortName(target)} on ${targets.length} nodes`;
   return { verb, targets, name, batch: 1 };
 };
+
+/** Returns the marked targets. A bring-up ignores marks, because they cover instances and it acts on a node. */
+export const markedTargetsFor = (state: AppState, verb: Verb): readonly ActionTarget[] =>
+  verb === 'bring-up' ? [] : markedTargets(state);
 
 /** Returns the request for a reload in place of the restart in the open confirmation, if all its units can reload. */
 export const reloadAlternative = (state: AppState): RolloutRequest | undefined => {

@@ -27,8 +27,8 @@ import { parseResourceRef } from '../../model/resource-ref.ts';
 import type { PlanRequest } from '../../model/rollout.ts';
 import { localRunningRollouts } from '../actions.ts';
 import { canConfirm, confirmationIdentity, initialReasonField } from '../dialog.ts';
-import { markedTargets, resolveShellNode, resolveTarget } from '../resolve-target.ts';
-import { requestFor } from '../rollouts.ts';
+import { resolveShellNode, resolveTarget } from '../resolve-target.ts';
+import { markedTargetsFor, requestFor } from '../rollouts.ts';
 import { selectedGroup, selectedStep, selectedSubject, selectedUnit } from '../rows.ts';
 import type { AppState, Dialog } from '../state.ts';
 import { siblingsRefusal } from '../unit-rows.ts';
@@ -62,7 +62,7 @@ export const needsTarget = (state: AppState, verb: Verb): true | string => {
   const request = refusal ?? requestFor(state, verb) ?? noTargetReason(state, verb);
   if (typeof request === 'string') return request;
   // The plan checks marked rows, and the targets of a rollout.
-  if (!('target' in request) || markedTargets(state).length > 0) return true;
+  if (!('target' in request) || markedTargetsFor(state, verb).length > 0) return true;
   const { node } = request.target;
   const result = verb === 'bring-up' ? mayBringUp(state, node) : true;
   if (result !== true) return result;

@@ -18,11 +18,11 @@ import { oncePerState } from '../derived.ts';
 import type { AppEvent, PaletteChoice } from '../events.ts';
 import { withUi } from '../outcome.ts';
 import { withDetailOf } from '../palette.ts';
-import { resolveShellNode, rowVerb, startVerb } from '../resolve-target.ts';
+import { resolveShellNode, rowVerb } from '../resolve-target.ts';
 import { requestFor } from '../rollouts.ts';
 import { selectedSubject } from '../rows.ts';
 import { type AppState, isThisHost, type ResourceId } from '../state.ts';
-import { subjectOf, targetOf } from '../subjects.ts';
+import { subjectOf } from '../subjects.ts';
 import { isUnnamedLevel } from '../tree/rows.ts';
 import { timerJobRequest } from '../unit-commands.ts';
 import { availability, type Binding, bindingsOf, type Command, liveBindings, titleOf } from './bindings.ts';
@@ -71,7 +71,7 @@ const ON_SELECTED_ROW: readonly string[] = ['open', 'mark', 'logs', 'fold', 'unf
 /** Names what a command would act on: "chainfire on node02", "chainfire on 3 nodes". */
 const targetLabelOf = (state: AppState, command: Command | Verb): string | undefined => {
   if (isVerb(command)) {
-    const request = requestFor(state, command === 'start' ? startVerb(state) : command);
+    const request = requestFor(state, command);
     return request && ('target' in request ? targetPhrase(request.target) : request.name);
   }
   const shell = command === 'shell' && resolveShellNode(state);
@@ -88,15 +88,11 @@ const entryText = (state: AppState, binding: Binding, name: Command | Verb): str
 };
 
 /** Returns " (deps)" for a command whose synonym begins with the first typed word, so that the search finds it. */
-const synonymNote = (synonyms: readonly string[], typed: string): string => {
+const synonymNote = ({ synonyms = [] }: Binding, typed: string): string => {
   const [firstWord = ''] = typed.toLowerCase().split(' ');
   const synonym = firstWord.length > 1 && synonyms.find((word) => word.startsWith(firstWord));
   return synonym ? ` (${synonym})` : '';
 };
-
-/** The next steps call the start of a whole node a bring-up, so people search for that. */
-const synonymsOn = ({ command, synonyms = [] }: Binding, row: ResourceId | undefined): readonly string[] =>
-  command === 'start' && parseResourceRef(row)?.kind === 'node' ? [verbPhrase('bring-up')] : synonyms;
 
 const NAVIGATION: readonly Command[] = ['open', 'back', 'close', 'fold', 'unfold', 'next-problem'];
 
@@ -120,7 +116,7 @@ const keyEntries = (state: AppState, typed: string): readonly PaletteEntry[] => 
       const label = entryText(state, binding, name);
       return {
         id: `${name} ${label}`,
-        text: `${label}${synonymNote(synonymsOn(binding, selectedSubject(state)), typed)}`,
+        text: `${label}${synonymNote(binding, typed)}`,
         historyText: label,
         kind: binding.kind === 'tab' || ['next-steps', 'impact'].includes(binding.command) ? 'view' : '',
         verb: binding.risk && titleOf(state, binding),
@@ -182,17 +178,11 @@ const scenarioEntries = (state: AppState): readonly PaletteEntry[] =>
 const COMMANDS_BY_TARGET_KIND: Readonly<Record<ActionTarget['kind'], readonly Command[]>> = {
   instance: ['restart', 'reload', 'logs', 'start', 'stop', 'reset-failed', 'kill'],
   step: ['act', 'logs'],
-  node: ['logs', 'shell', 'reboot', 'restart', 'start', 'stop', 'reset-failed'],
-};
-
-/** Moves the targets on the selected row's node to the front, so that they win among equal matches. */
-const selectedNodeFirst = (state: AppState, targets: readonly ActionTarget[]): readonly ActionTarget[] => {
-  const selectedNode = targetOf(selectedSubject(state))?.node;
-  return targets.toSorted((a, b) => Number(b.node === selectedNode) - Number(a.node === selectedNode));
+  node: ['logs', 'shell', 'reboot', 'bring-up', 'restart', 'start', 'stop', 'reset-failed'],
 };
 
 /** Returns entries such as "restart iam on node02" for every target, whichever row is selected. */
-const otherTargetEntries = (state: AppState, typed: string): readonly PaletteEntry[] => {
+const otherTargetEntries = (state: AppState): readonly PaletteEntry[] => {
   const onDetailPage = bindingsOf(state).filter(({ scopes }) => scopes.includes('detail'));
   const bindings = new Map(onDetailPage.map((binding) => [binding.command, binding]));
   const entry = (command: Command, on: ResourceId, row: string) => {
@@ -203,8 +193,7 @@ const otherTargetEntries = (state: AppState, typed: string): readonly PaletteEnt
     const label = withRow(state, command, title, row);
     return {
       id: `${name} ${label}`,
-      text: `${label}${command === 'start' ? synonymNote(synonymsOn(binding, on), typed) : ''}`,
-      historyText: label,
+      text: label,
       kind: '',
       verb: binding.risk && title,
       chord: binding.chords[0],
@@ -217,7 +206,7 @@ const otherTargetEntries = (state: AppState, typed: string): readonly PaletteEnt
     ...state.topology.services
       .filter(({ name }) => membersOf(state.cluster, name).length > 1)
       .flatMap(({ name }) => entry('reload', `service:${name}`, name)),
-    ...selectedNodeFirst(state, allTargets(state)).flatMap((target) =>
+    ...allTargets(state).flatMap((target) =>
       COMMANDS_BY_TARGET_KIND[target.kind].flatMap((command) =>
         entry(command, subjectOf(target), targetPhrase(target)),
       ),
@@ -275,7 +264,7 @@ export const paletteHits = oncePerState((state): readonly PaletteHit[] => {
   const places = placeEntries(withoutPalette);
   const mainEntries = [...enabled, ...places, ...scenarioEntries(withoutPalette), ...disabled];
   // Without a search text, the list would contain every command for every target.
-  const otherTargets = isSearching ? otherTargetEntries(withoutPalette, palette.text.trim()) : [];
+  const otherTargets = isSearching ? otherTargetEntries(withoutPalette) : [];
   const mainIds = new Set(mainEntries.map(({ id }) => id));
   const entries = [...mainEntries, ...otherTargets.filter(({ id }) => !mainIds.has(id))];
   const hits = fuzzySearch(palette.text, entries, ({ text }) => text, weightOf).filter(

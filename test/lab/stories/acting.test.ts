@@ -67,7 +67,7 @@ describe('an action', () => {
     await sh(NODE, 'systemctl isolate --no-block rescue.target');
     // Until the checks have failed, too, the palette says that nothing is down.
     await session.until(/next +bring up node02[\s\S]*❯node02.*no data/);
-    await pressAndConfirm(session, paletteKeys('start'), `Bring up ${NODE}`);
+    await pressAndConfirm(session, paletteKeys('bring up'), `Bring up ${NODE}`);
     await session.until(/brought back chainfire/);
     await session.until(HEALTHY_HEADLINE);
     await untilAllActiveOn(NODE);

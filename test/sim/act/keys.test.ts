@@ -68,7 +68,7 @@ it('after a confirmed stop of a service, start restores only that unit, and brin
   );
 });
 
-it('stops a whole node with one command, and its start also runs the boot steps that stopped with it', async () => {
+it('stops and starts a whole node, each with one command that names all its services', async () => {
   const cluster = await openSimulated(FAST_SIMULATION);
   const { screen } = cluster;
   expect(withoutLayout(await screen.press('2', 'j', ...paletteKeys('stop'), 'tab'))).toMatch(
@@ -79,10 +79,10 @@ it('stops a whole node with one command, and its start also runs the boot steps 
   await screen.until(/● stop node02[\s\S]*stopped in <?\d+ s; 3 steps stopped with it/u);
   expect(await readUnitProperty(cluster, 'node02', 'k8shost')).toBe('inactive');
   expect(withoutLayout(await screen.press(...paletteKeys('start'), 'tab'))).toMatch(
-    /systemctl start --no-block -- chainfire\.service .*chainfire-cluster-join\.service/u,
+    /systemctl start -- chainfire\.service .*k8shost\.service/u,
   );
   await confirmDialog(screen);
-  await screen.until(/● bring-up node02[\s\S]*brought back [\s\S]*3 steps in \d+\s+s/u);
+  await screen.until(/● start node02[\s\S]*started chainfire, [\s\S]* in \d+ s/u);
   expect(await readUnitProperty(cluster, 'node02', 'k8shost')).toBe('active');
 });
 

@@ -5,7 +5,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { press } from '../../../src/state/keys/resolve.ts';
-import { resolveTarget, rowVerb, startVerb } from '../../../src/state/resolve-target.ts';
+import { resolveTarget, rowVerb } from '../../../src/state/resolve-target.ts';
 import { watchBoot } from '../../helpers/boot-cluster.ts';
 import { instanceTarget } from '../../helpers/plan-restart.ts';
 import { withPlanner } from '../../helpers/planner.ts';
@@ -102,31 +102,6 @@ describe('the target of a rerun', () => {
 });
 
 describe('the target of a start', () => {
-  it('the start of a node is a bring-up, unless a service has failed there or rows are marked', () => {
-    const verbAfter = (situation: Situation, ...chords: readonly string[]) => {
-      const store = sampleStore(situation);
-      for (const chord of chords) press(store, [chord]);
-      return startVerb(store.getState());
-    };
-    expect(verbAfter('healthy', '2', 'j')).toBe('bring-up');
-    expect(verbAfter('healthy', '2', 'j', 'l')).toBe('start');
-    expect(verbAfter('healthy', '2', 'j', ' ')).toBe('start');
-    expect(verbAfter('quorum-lost', '2', 'j')).toBe('start');
-  });
-
-  it('the start of a node whose systemd is silent is a bring-up, even if a service had failed there', () => {
-    const store = sampleStore('quorum-lost');
-    for (const chord of ['2', 'j']) press(store, [chord]);
-    const state = store.getState();
-    const failure = { kind: 'no-systemd', detail: 'rescue mode', remedy: '' } as const;
-    const connections = new Map(state.facts.connections).set('node02', {
-      state: 'failed',
-      failure,
-      sinceMs: state.nowMs,
-    });
-    expect(startVerb({ ...state, facts: { ...state.facts, connections } })).toBe('bring-up');
-  });
-
   it('a start does not target a unit that systemd keeps restarting, and suggests a restart instead', () => {
     const { world, store, advanceTo } = watchBoot({ scenario: 'stuck-restart' });
     advanceTo(5000);
@@ -146,7 +121,7 @@ describe('the target of a bring-up', () => {
   it('a bring-up targets the selected node, or the node of the selected instance', () => {
     const store = sampleStore('healthy');
     const bringUpTarget = () => resolveTarget(store.getState(), 'bring-up');
-    expect(bringUpTarget()).toEqual({ targets: [] });
+    expect(bringUpTarget()).toEqual({ targets: [], note: 'no node has anything to bring up' });
     press(store, ['2']);
     expect(bringUpTarget()).toEqual({ targets: [{ kind: 'node', node: 'node01' }] });
     press(store, ['l']);
@@ -170,6 +145,9 @@ describe('the target of a bring-up', () => {
       note: 'the only node that needs it',
     });
     leaveDependantsStopped('node03');
-    expect(resolveTarget(store.getState(), 'bring-up')).toEqual({ targets: [] });
+    expect(resolveTarget(store.getState(), 'bring-up')).toEqual({
+      targets: [],
+      note: '2 nodes need it: node02 and node03; choose one',
+    });
   });
 });

@@ -92,6 +92,17 @@ describe('marks', () => {
     });
   });
 
+  it('a bring-up ignores marks and acts on the node under the cursor', () => {
+    const store = sampleStore('quorum-lost');
+    const effects = withPlanner(store);
+    press(store, ['2', 'l', ' ', 'j']);
+    store.dispatch({ kind: 'command', command: 'bring-up' });
+    expect(effects.at(-1)).toMatchObject({
+      kind: 'plan',
+      request: { verb: 'bring-up', target: { node: 'node02' } },
+    });
+  });
+
   it('pressing Esc or confirming the action on the marked rows clears the marks', () => {
     const store = sampleStore('healthy');
     const effects = withPlanner(store);

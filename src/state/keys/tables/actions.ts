@@ -16,7 +16,7 @@ import { drainRequest, hasDrainableBalancer, undrainRequest, undrainTargets } fr
 import { MAIN_VIEWS } from '../../main-views.ts';
 import { maintenanceDialog } from '../../maintenance.ts';
 import { type StateChange, withPlanRequest } from '../../outcome.ts';
-import { rowVerb, startVerb } from '../../resolve-target.ts';
+import { rowVerb } from '../../resolve-target.ts';
 import { continuationRequest, requestFor, runningRollout } from '../../rollouts.ts';
 import { selectedSubject } from '../../rows.ts';
 import type { AppState } from '../../state.ts';
@@ -29,23 +29,16 @@ const VIEWS_WITH_TARGETS = [...LIST_VIEWS, 'first-boot', 'detail'] as const;
 const requestPlan = (state: AppState, request: PlanRequest | undefined): StateChange =>
   request === undefined ? state : withPlanRequest(state, request);
 
-/**
- * Builds the row of a verb, which has no default key. The verb is disabled in read-only mode or without a target.
- * `verbNow` may replace it with one that suits the selected row better.
- */
-const verbKey = <const Name extends Verb>(
-  command: Name,
-  help: string,
-  verbNow: (state: AppState) => Verb = () => command,
-): KeyRow<Name> => ({
+/** Builds the row of a verb, which has no default key. The verb is disabled in read-only mode or without a target. */
+const verbKey = <const Name extends Verb>(command: Name, help: string): KeyRow<Name> => ({
   chords: [],
   command,
   scopes: VIEWS_WITH_TARGETS,
   title: verbPhrase(command),
   help: `${help} Asks first.`,
   risk: true,
-  enabled: (state) => needsTarget(state, verbNow(state)),
-  run: (state) => requestPlan(state, requestFor(state, verbNow(state))),
+  enabled: (state) => needsTarget(state, command),
+  run: (state) => requestPlan(state, requestFor(state, command)),
 });
 
 /** Names what the `act` key would do. On a node it says "restart services", which cannot be taken for a reboot. */
@@ -111,10 +104,10 @@ export const RARE_ACTION_KEYS = [
     'restart',
     'Restart the selected service. On the row of a service: its failing nodes, or all of them, one at a time. On the row of a node: its failing service, or all its services.',
   ),
+  verbKey('bring-up', 'Start every service that should run on this node and is down.'),
   verbKey(
     'start',
-    'Start the selected service or step, and clear its failed state. On the row of a node: its enabled services and its boot steps, or only its services if one has failed.',
-    startVerb,
+    'Start the selected service or step, or all services of the node that are down. Clears their failed state first.',
   ),
   verbKey(
     'stop',

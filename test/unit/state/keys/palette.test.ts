@@ -100,15 +100,6 @@ describe('the command palette', () => {
     });
   });
 
-  it.each([
-    ['the node', ['2', 'j']],
-    ['an instance', SELECT_NODE02],
-  ])('the words "bring up" find the start of the selected node first, on the row of %s', (_, keys) => {
-    const { store } = openPalette('healthy', keys);
-    typeText(store, 'bring up');
-    expect(paletteHits(store.getState())[0]?.item.text).toBe('start node02 (bring up)');
-  });
-
   it('the palette leaves out cursor movement commands', () => {
     const commands = paletteHits(openPalette('healthy', ['4']).store.getState()).map(
       ({ item }) => item.choice,

@@ -28,6 +28,7 @@ const KEYS = new Map(
   Object.entries({
     stop: ['x'],
     start: ['s'],
+    'bring-up': ['u'],
     'reset-failed': ['c'],
     shell: ['S'],
     'next-steps': ['N'],
