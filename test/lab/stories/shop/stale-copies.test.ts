@@ -128,7 +128,8 @@ it('requires the typed name to start the former primary after a replica took ove
   await lab('use');
   await session.until(/patroni .*1 of 3/iu);
   await onHost(leader, 'systemctl', 'stop', PATRONI);
-  await session.until(/patroni .*2 of 3/iu);
+  // The replicas vote again before one of them leads, and until then the start of the former primary loses nothing.
+  await session.until(new RegExp(`patroni .*2 of 3 votes, leader (?!${leader})`, 'u'));
   await session.press(...paletteKeys(`start patroni ${leader}`));
   const hazard = `without the latest writes of ${leader}`;
   await session.until((text) => unwrapText(text).includes(hazard) && text.includes('Type "patroni"'));
