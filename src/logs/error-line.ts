@@ -14,10 +14,10 @@ const REASON =
   /\b(?:refused|denied|rejected|forbidden|unauthori[sz]ed|invalid|incorrect|wrong|illegal|bad|corrupt(?:ed)?|missing|mismatch|conflict(?:s|ing)|expired|unreachable|unknown|unrecogni[sz]ed|unsupported|undefined|in use|too (?:many|few|large|long)|out of memory|no (?:such|space|route)|(?:not|\w+n't) (?:found|permitted|allowed|exist|match|known|running|resolve)|already (?:exists|been)|authentication (?:failed|required))\b/iu;
 
 /**
- * A session id in base64, as Dovecot writes it after a process id or `session=`. Its `+` and `/` can set off letters
- * that look like an error's name.
+ * A session id in base64, as Dovecot writes it after a process id, an address or `session=`. Its `+` and `/` can set
+ * off letters that look like an error's name.
  */
-const SESSION_ID = /(?<=\d>|session=)<[A-Za-z0-9+/]{16,64}>/gu;
+const SESSION_ID = /(?<=\d>|,|session=)<[A-Za-z0-9+/]{16,64}>/gu;
 
 const withoutSessionIds = (text: string): string => text.replaceAll(SESSION_ID, '<>');
 

@@ -25,8 +25,10 @@ it('an error after a session id still counts', () => {
   expect(reportsFailure(lineOf('ERWIFS/4QGu1AQAAd6zyUw', 'open(/var/mail/alice): EACCES'))).toBe(true);
 });
 
-it('a login is no error, although its session id looks like one', () => {
-  const text = 'imap-login: Login: user=<alice>, method=PLAIN, session=<ERWIFS/4QGu1AQAA>';
+it.each([
+  'imap-login: Login: user=<alice>, method=PLAIN, session=<ERWIFS/4QGu1AQAA>',
+  'auth: passwd-file(alice,192.0.2.1,<ERWIFS/4QGu1AQAA>): lookup',
+])('a login is no error, although its session id looks like one: %s', (text) => {
   expect(reportsFailure({ ...lineOf('', ''), text })).toBe(false);
 });
 
