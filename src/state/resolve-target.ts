@@ -15,7 +15,7 @@ import { type Verb, verbs } from '../model/actions/verbs.ts';
 import type { InstanceState, Verdict } from '../model/cluster.ts';
 import { instanceSubject } from '../model/finding.ts';
 import { type InstanceId, instanceId, type NodeName } from '../model/inventory.ts';
-import { instanceAt, instancesOf, subjectUnit } from '../model/lookup.ts';
+import { instanceAt, instancesOf, isSystemdSilent, subjectUnit } from '../model/lookup.ts';
 import type { UnitFacts } from '../model/observation.ts';
 import { parseResourceRef, type ResourceRef } from '../model/resource-ref.ts';
 import { sentenceList } from '../model/text/phrases.ts';
@@ -192,8 +192,10 @@ const resolveBringUp = (state: AppState, ref: ResourceRef | undefined): Resolved
   if (ref?.kind === 'node') return { targets: [ref] };
   if (ref !== undefined && 'node' in ref)
     return { targets: [{ kind: 'node', node: ref.node }], note: `the node of ${targetShortName(ref)}` };
-  const { units, conditions } = displayedData(state).facts;
+  const { units, conditions, connections } = displayedData(state).facts;
   const nodes = state.inventory.nodes.flatMap((node) => {
+    // In rescue mode systemd does not answer, so the last snapshot is from before.
+    if (isSystemdSilent(connections.get(node.name))) return [node.name];
     const snapshot = units.get(node.name);
     const prediction = snapshot && predictBringUp(state.topology, node, snapshot, conditions.get(node.name));
     return prediction?.starts.length ? [node.name] : [];

@@ -1,7 +1,7 @@
 /**
  * Holds the longer preconditions of keys. Each returns true or what the key acts on, or else a text that says why the
  * key is disabled. In such a text, `{open}` stands for the key of that command. A verb is a kind of action, such as
- * restart or bring-up, which starts everything that is down on a node.
+ * restart or bring-up, which starts the stopped services and boot steps of a node.
  */
 
 import { nodeEligibility } from '../../act/plan/eligibility.ts';

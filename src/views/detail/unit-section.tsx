@@ -213,7 +213,7 @@ const Faults = ({ instance, unit }: Omit<Props, 'snapshot'>) => {
         {stoppedWith && `it stopped with ${unitLabel(stoppedWith)}, and was not started again with it`}
       </Field>
       <Field label="repair" tone="strong">
-        {stoppedWith && ':bring up starts everything that is down on this node'}
+        {stoppedWith && ':bring up starts the stopped services of this node'}
       </Field>
       <Field label="load" tone="down">
         {fault && `${fault.kind}: ${fault.message}`}

@@ -118,6 +118,18 @@ describe('the target of a start', () => {
 });
 
 describe('the target of a bring-up', () => {
+  it('with no node selected, a bring-up targets a node in rescue mode, although its last snapshot was healthy', () => {
+    const state = sampleStore('healthy').getState();
+    const connections = new Map(state.facts.connections).set('node02', {
+      state: 'failed',
+      failure: { kind: 'no-systemd', detail: 'the node is in rescue mode', remedy: '' },
+      sinceMs: state.nowMs,
+    });
+    expect(resolveTarget({ ...state, facts: { ...state.facts, connections } }, 'bring-up').targets).toEqual([
+      { kind: 'node', node: 'node02' },
+    ]);
+  });
+
   it('a bring-up targets the selected node, or the node of the selected instance', () => {
     const store = sampleStore('healthy');
     const bringUpTarget = () => resolveTarget(store.getState(), 'bring-up');

@@ -104,7 +104,10 @@ export const RARE_ACTION_KEYS = [
     'restart',
     'Restart the selected service. On the row of a service: its failing nodes, or all of them, one at a time. On the row of a node: its failing service, or all its services.',
   ),
-  verbKey('bring-up', 'Start every service that should run on this node and is down.'),
+  verbKey(
+    'bring-up',
+    'Start the enabled services and the boot steps that are stopped on this node. A failed service needs start.',
+  ),
   verbKey(
     'start',
     'Start the selected service or step, or all services of the node that are down. Clears their failed state first.',
