@@ -24,8 +24,14 @@ const MAX_IDS = 200;
 type Level = { readonly count: number; readonly ms: number; readonly ids: ReadonlySet<string> };
 
 /** Consecutive readings in which a flow was above its usual level. Times are by our clock, ms. */
-export type Episode = Omit<FlowReading, 'samples'> &
-  Level & { readonly sinceMs: number; readonly lastMs: number; readonly readings: number };
+export type Episode = Omit<FlowReading, 'samples' | 'mayBeIdle'> &
+  Level & {
+    /** The longest duration among the readings in which the flow was clearly not idle. */
+    readonly clearMs: number;
+    readonly sinceMs: number;
+    readonly lastMs: number;
+    readonly readings: number;
+  };
 
 export type FlowHistory = {
   /** The usual level of each flow, and when a reading last approached it. Both maps are keyed by `keyOf`. */
@@ -74,13 +80,14 @@ const isUsual = ({ usual }: FlowHistory, measurement: FlowReading, nowMs: number
 
 const extendEpisode = (
   previous: Episode | undefined,
-  { samples, ...flow }: FlowReading,
+  { samples, mayBeIdle, ...flow }: FlowReading,
   nowMs: number,
 ): Episode => ({
   ...flow,
   count: samples.length,
   // A reading may catch a slow request at its very beginning, so the longest wait of the episode counts.
   ...pick(raiseLevel(previous, samples), 'ms', 'ids'),
+  clearMs: Math.max(previous?.clearMs ?? 0, mayBeIdle ? 0 : longestMs(samples)),
   sinceMs: previous?.sinceMs ?? nowMs,
   lastMs: nowMs,
   readings: (previous?.readings ?? 0) + 1,

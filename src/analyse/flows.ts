@@ -19,6 +19,10 @@ const WAIT_MS = 300;
 const LONG_WAIT_MS = 1000;
 /** A delayed ACK comes within this time, and the response to a TCP keepalive never does, ms. */
 const DELAYED_ACK_MS = 500;
+/** Data that is sent this soon after other data has arrived is a reaction to it, ms. A timer's tick lasts up to 10 ms. */
+const REACTION_MS = 20;
+/** An idle client is expected to send a heartbeat within this time, ms. Ceph's clients send one every 5 s. */
+const HEARTBEAT_WITHIN_MS = 6000;
 /** A response that arrived longer ago says nothing about the present, ms. */
 const RECENT_MS = 5000;
 const ABANDONED_WITHIN_MS = 60_000;
@@ -43,6 +47,8 @@ export type FlowReading = Flow & {
   readonly samples: readonly { readonly id: string; readonly ms: number }[];
   /** Other requests of the flow have just been answered promptly. */
   readonly hasProgress?: boolean;
+  /** The only sample is of a connection that may be idle instead of waiting. */
+  readonly mayBeIdle?: boolean;
 };
 
 /** For how long a client's request has been open, ms; undefined if the connection is idle. */
@@ -88,6 +94,16 @@ const hasPromptResponse = (connection: TcpConnection): boolean =>
   isEstablishedOutgoing(connection) &&
   openForMs(connection) === undefined &&
   (responseMs(connection) ?? WAIT_MS) < WAIT_MS;
+
+/**
+ * Whether the client may have confirmed a message of the server, as Ceph's clients do, and expects no answer. Until its
+ * next heartbeat, the timers are the same as those of a request that has directly followed a response.
+ */
+const mayHaveConfirmed = ({ info }: TcpConnection): boolean =>
+  info.data_segs_in > 0 &&
+  info.unacked === 0 &&
+  Math.abs(info.lastrcv - info.lastsnd) <= REACTION_MS &&
+  info.lastsnd < HEARTBEAT_WITHIN_MS;
 
 /** How long a client has waited for a response before it closed the connection, ms. Its FIN was the last ACK. */
 const abandonedAfterMs = ({ isIncoming, state, info }: TcpConnection): number | undefined => {
@@ -188,7 +204,17 @@ export const measureFlows = (connections: readonly TcpConnection[]): readonly Fl
       if (samples.length < Math.max(1, minConnections?.(flow) ?? 0)) return [];
       const [first] = flow;
       const hasProgress = flow.some(hasPromptResponse);
-      return { kind, unit: first.unit, host: hostOf(first), port: first.port, samples, hasProgress };
+      const mayBeIdle =
+        samples.length === 1 && flow.some((one) => measure(one) !== undefined && mayHaveConfirmed(one));
+      return {
+        kind,
+        unit: first.unit,
+        host: hostOf(first),
+        port: first.port,
+        samples,
+        hasProgress,
+        mayBeIdle,
+      };
     });
   });
 

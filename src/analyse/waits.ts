@@ -44,6 +44,7 @@ const waitOf = ({
   sinceMs,
   lastMs,
   hasProgress,
+  clearMs,
 }: Episode): PeerWait => ({
   unit,
   host,
@@ -54,6 +55,7 @@ const waitOf = ({
   hasProgress,
   isConnecting: kind === 'connect',
   waitMs: ms,
+  clearWaitMs: clearMs,
   requests: ids.size,
   connections: new Set([...ids].map((id) => id.split('#')[0])).size,
 });
@@ -101,7 +103,8 @@ const listEpisodes = (
   };
 };
 
-const NO_WAITS: NodeWaits = { waits: [], listeners: [] };
+/** The listeners are always reported: another node may wait for one, and Ceph's ports differ from node to node. */
+const withoutWaits = (listeners: NodeWaits['listeners']): NodeWaits => ({ waits: [], listeners });
 
 export type WaitHistory = {
   readonly flows: FlowHistory;
@@ -118,7 +121,7 @@ export const newWaitHistory = (): WaitHistory => ({
   names: new Map(),
   readMs: -Infinity,
   connectionCount: 0,
-  latest: NO_WAITS,
+  latest: withoutWaits([]),
 });
 
 /** Whether the minimum time between two readings has passed. Earlier readings, such as those of a trace, are ignored. */
@@ -149,7 +152,7 @@ const addSockets = (
   history.connectionCount = connections.length;
   if (episodes.length === 0 && suspicion === 'none' && !isOnce) {
     history.names.clear();
-    return NO_WAITS;
+    return withoutWaits(listeners);
   }
   return {
     ...listEpisodes(episodes, connections, isOnce ? 1 : 2),
@@ -170,7 +173,8 @@ export const analyseWaits = (
     history.readMs = measurement.atMs;
     if (measurement.kind === 'sockets') history.latest = addSockets(history, measurement, context);
     // What was last seen stays valid across one failed reading, but not for good.
-    else if (!hasRecentEpisode(history.flows, measurement.atMs)) history.latest = NO_WAITS;
+    else if (!hasRecentEpisode(history.flows, measurement.atMs))
+      history.latest = withoutWaits(history.latest.listeners);
   }
   const { latest, names } = history;
   return { ...latest, waits: latest.waits.map((wait) => ({ ...wait, name: names.get(wait.host) })) };

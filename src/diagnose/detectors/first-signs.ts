@@ -15,7 +15,7 @@ import { isSystemOrJob, serviceByName, serviceTitle } from '../../model/topology
 import { hasBaseline, withInstances } from '../signals/delays.ts';
 import { newErrorPatterns } from '../signals/log-errors.ts';
 import { lastStarts } from '../signals/starts.ts';
-import { awaitedPeerText, hopsText, localBackends, observedHops } from '../signals/waits.ts';
+import { awaitedPeerText, type Hop, hopsText, localBackends, observedHops } from '../signals/waits.ts';
 import type { Detection, Detector } from './detector.ts';
 
 /** A sign that no other detector has confirmed within this time is dismissed, ms. */
@@ -100,18 +100,31 @@ const newErrors = (cluster: ClusterHealth): readonly Sign[] =>
       };
     });
 
+/** Whether `next` continues the chain of `hop`. */
+const leadsTo = ({ to }: Hop, next: Hop, cluster: ClusterHealth): boolean =>
+  to !== undefined && (next.from === to || localBackends(to, cluster).includes(next.from));
+
+/** Leaves out the connections that may be idle, unless a chain leads to them from one that clearly waits. */
+const withoutIdleHops = (hops: readonly Hop[], cluster: ClusterHealth): readonly Hop[] => {
+  const kept = new Set(
+    hops.filter(({ wait }) => wait.isConnecting || (wait.clearWaitMs ?? wait.waitMs ?? 0) >= LONG_WAIT_MS),
+  );
+  // The outer loop also visits the hops that the inner one adds.
+  for (const hop of kept) for (const next of hops) if (leadsTo(hop, next, cluster)) kept.add(next);
+  return hops.filter((hop) => kept.has(hop));
+};
+
 /** The new long waits. Of a chain of them, only the last counts, because the time is lost at its end. */
 const unusualWaits = (cluster: ClusterHealth): readonly Sign[] => {
-  const hops = [...observedHops(cluster).values()]
+  const newHops = [...observedHops(cluster).values()]
     .flat()
     .filter(({ from }) => isWatchedService(from, cluster) && hasBaseline(cluster, from))
     .filter(({ wait }) => wait.isConnecting || (wait.waitMs ?? 0) >= LONG_WAIT_MS)
     // The clients of a coordination service keep a watch open.
     .filter(({ to, wait }) => wait.isConnecting || !cluster.services.get(to?.service ?? '')?.quorum)
     .filter(({ wait }) => isNews(wait.sinceMs ?? 0, wait.lastMs ?? 0, cluster));
-  const waitsItself = (instance: InstanceState): boolean =>
-    hops.some(({ from }) => from === instance || localBackends(instance, cluster).includes(from));
-  const lastHops = hops.filter(({ to }) => to === undefined || !waitsItself(to));
+  const hops = withoutIdleHops(newHops, cluster);
+  const lastHops = hops.filter((hop) => !hops.some((next) => leadsTo(hop, next, cluster)));
   return (lastHops.length > 0 ? lastHops : hops).map((hop) => ({
     subjects: [instanceSubject(hop.to ?? hop.from)],
     variant: 'wait',

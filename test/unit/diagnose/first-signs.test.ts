@@ -158,7 +158,8 @@ describe('a first error', () => {
 });
 
 describe('a first unusual wait', () => {
-  const withWaits = (hasBaseline: boolean, ...flows: readonly Pick<PeerWait, 'unit' | 'port'>[]): World => {
+  type Flow = Pick<PeerWait, 'unit' | 'port' | 'clearWaitMs'>;
+  const withWaits = (hasBaseline: boolean, ...flows: readonly Flow[]): World => {
     const { nowMs } = healthySite;
     const measured = { count: 1, isConnecting: false, waitMs: 1500, sinceMs: nowMs, lastMs: nowMs };
     const waits = flows.map((flow) => ({ ...flow, ...measured, host: '127.0.0.1' }));
@@ -193,6 +194,24 @@ describe('a first unusual wait', () => {
     expect(sentenceOf(withObservations(world, [{ kind: 'waits', node: 'node01', response }]))).toMatch(
       sentence,
     );
+  });
+
+  describe('on a connection that may be idle', () => {
+    const ambiguous = { unit: 'app.service', port: 6432, clearWaitMs: 350 };
+
+    it('is no sign by itself', () => {
+      expect(sentenceOf(withWaits(true, ambiguous))).toMatch(HEALTHY);
+    });
+
+    it('is named if a clear wait leads to it', () => {
+      const world = withWaits(true, ambiguous, { unit: 'proxy.service', port: 8080 });
+      expect(sentenceOf(world)).toBe('app is waiting for pooler on node01.');
+    });
+
+    it('does not displace an unrelated wait', () => {
+      const world = withWaits(true, ambiguous, { unit: 'proxy.service', port: 9999 });
+      expect(sentenceOf(world)).toBe('proxy is waiting for 127.0.0.1:9999.');
+    });
   });
 
   it('is no sign while the usual waits are not known', () => {

@@ -1,5 +1,6 @@
-/** Tests how the collector of waiting connections looks up the names of hosts outside the cluster. */
+/** Tests the collector of waiting connections: its name lookups, and the readings that fail. */
 import { expect, it } from 'vitest';
+import { analyseWaits, newWaitHistory } from '../../../../src/analyse/waits.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import { waitsCollector } from '../../../../src/observe/sockets/waits.ts';
 import { collectorOn } from '../../../helpers/collector.ts';
@@ -54,4 +55,14 @@ it('reports no waits if the listening sockets cannot be read, because the direct
   expect((await collectorOn(waitsCollector, connection, { units: ['app.service'] })())?.waits ?? []).toEqual(
     [],
   );
+});
+
+it('keeps the listeners of a node without waits, also after a failed reading', () => {
+  const history = newWaitHistory();
+  const listeners = [{ unit: 'ceph-osd@1.service', port: 6800 }];
+  const sockets = { atMs: 0, connections: [], lookups: [], listeners, watchedUnits: [] };
+  const context = { focus: undefined, snapshot: undefined };
+  const expected = { waits: [], listeners };
+  expect(analyseWaits(history, { kind: 'sockets', ...sockets }, context)).toEqual(expected);
+  expect(analyseWaits(history, { kind: 'sockets-unread', atMs: 60_000 }, context)).toEqual(expected);
 });

@@ -1,0 +1,26 @@
+/** Replays the minute before the fault of a trace, in which a Ceph gateway confirms a message of an OSD. */
+import { expect, test } from 'vitest';
+import { readTrace } from '../../../bench/traces/files.ts';
+import { replay } from '../../../bench/traces/replay.ts';
+import { observedHops } from '../../../src/diagnose/signals/waits.ts';
+
+const { entries, timeline } = readTrace('storage-host-loses-power');
+const clusters = [
+  ...replay(entries)
+    .filter(({ nowMs }) => nowMs < (timeline.event?.fromMs ?? 0))
+    .map(({ cluster }) => cluster),
+];
+
+test('a confirmation that gets no answer is no sign of a fault', () => {
+  const signs = clusters.flatMap(({ findings }) => findings.filter(({ kind }) => kind === 'first-sign'));
+  expect(new Set(signs.map(({ summary }) => summary))).toEqual(new Set());
+});
+
+test('the peer of a connection is the program that listens on its node, although the port has another owner elsewhere', () => {
+  // Port 6800 belongs to the manager on node01, and to the OSD on node02.
+  const peers = clusters
+    .flatMap((cluster) => [...observedHops(cluster).values()].flat())
+    .filter(({ to, wait }) => wait.port === 6800 && to?.node === 'node02')
+    .map(({ to }) => to?.service);
+  expect(new Set(peers)).toEqual(new Set(['ceph-osd']));
+});
