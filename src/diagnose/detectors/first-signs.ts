@@ -104,13 +104,14 @@ const newErrors = (cluster: ClusterHealth): readonly Sign[] =>
 const leadsTo = ({ to }: Hop, next: Hop, cluster: ClusterHealth): boolean =>
   to !== undefined && (next.from === to || localBackends(to, cluster).includes(next.from));
 
-/** Leaves out the connections that may be idle, unless a chain leads to them from one that clearly waits. */
+/** Leaves out the connections that may be idle, unless their instance clearly waits, or a chain of waits leads to it. */
 const withoutIdleHops = (hops: readonly Hop[], cluster: ClusterHealth): readonly Hop[] => {
   const kept = new Set(
     hops.filter(({ wait }) => wait.isConnecting || (wait.clearWaitMs ?? wait.waitMs ?? 0) >= LONG_WAIT_MS),
   );
   // The outer loop also visits the hops that the inner one adds.
-  for (const hop of kept) for (const next of hops) if (leadsTo(hop, next, cluster)) kept.add(next);
+  for (const hop of kept)
+    for (const next of hops) if (next.from === hop.from || leadsTo(hop, next, cluster)) kept.add(next);
   return hops.filter((hop) => kept.has(hop));
 };
 

@@ -208,6 +208,11 @@ describe('a first unusual wait', () => {
       expect(sentenceOf(world)).toBe('app is waiting for pooler on node01.');
     });
 
+    it('counts if its instance clearly waits on another connection', () => {
+      const world = withWaits(true, ambiguous, { unit: 'app.service', port: 9999 });
+      expect(sentenceOf(world)).toBe('app is waiting for pooler on node01.');
+    });
+
     it('does not displace an unrelated wait', () => {
       const world = withWaits(true, ambiguous, { unit: 'proxy.service', port: 9999 });
       expect(sentenceOf(world)).toBe('proxy is waiting for 127.0.0.1:9999.');
