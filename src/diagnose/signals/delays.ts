@@ -5,13 +5,14 @@ import { isMuchSlower } from '../../analyse/request-durations.ts';
 import type { CheckFacts, ClusterHealth, InstanceState } from '../../model/cluster.ts';
 import { groupsOf } from '../../model/collections.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import { instanceAt, isSshUp, oncePerCluster, suspectInstances } from '../../model/lookup.ts';
+import { instanceAt, isSshUp, nodeAtAddress, oncePerCluster, suspectInstances } from '../../model/lookup.ts';
 import type { Reason } from '../../model/reason.ts';
 import { formatLatency } from '../../model/text/durations.ts';
 import { DEFAULT_SLOW_MS } from '../../model/topology/check-schedule.ts';
-import { isSystemOrJob, serviceByName } from '../../model/topology/graph.ts';
+import { isSystemOrJob, portsOf, serviceByName } from '../../model/topology/graph.ts';
 import { serviceAt } from '../../model/topology/shared-unit-names.ts';
-import type { UnitName } from '../../model/topology.ts';
+import type { ServiceName, Topology, UnitName } from '../../model/topology.ts';
+import type { PeerWait } from '../../model/traffic.ts';
 import { isUp } from '../../model/unit-state.ts';
 import { showsDirectFault } from '../health/blocked.ts';
 import { slowLimitMs } from '../health/check-verdict.ts';
@@ -66,6 +67,42 @@ export const instanceOfUnit = (
   unit: UnitName,
 ): InstanceState | undefined =>
   instanceAt(cluster, { service: serviceAt(cluster, node, unit)?.name ?? '', node });
+
+/** The services that have this port in the topology, followed by those on which discovery has seen it earlier. */
+const ownersOfPort = ({ services, entryPoints = [] }: Topology, port: number): readonly ServiceName[] => [
+  ...services.filter((service) => portsOf(service).includes(port)).map(({ name }) => name),
+  ...entryPoints.flatMap(({ check, holder }) => (check.port === port && holder?.service) || []),
+];
+
+/** The instance that is seen to listen on a node's port, or else the first owner of that port on the node. */
+const listenerAt = (cluster: ClusterHealth, node: NodeName, port: number): InstanceState | undefined => {
+  const { unit = '' } = cluster.facts.waits.get(node)?.listeners.find((one) => one.port === port) ?? {};
+  const [declaredInstance] = ownersOfPort(cluster.topology, port).flatMap(
+    (service) => instanceAt(cluster, { service, node }) ?? [],
+  );
+  return instanceOfUnit(cluster, node, unit) ?? declaredInstance;
+};
+
+/** The instance for which `from` waits; undefined for a peer that is not watched. */
+export const awaitedInstance = (
+  cluster: ClusterHealth,
+  from: InstanceState,
+  { host, port }: PeerWait,
+): InstanceState | undefined => {
+  const node = nodeAtAddress(cluster, host, from.node);
+  return node === undefined ? undefined : listenerAt(cluster, node, port);
+};
+
+/**
+ * Whether the wait may be an ordinary session with a healthy coordination service. Its clients keep a watch or two
+ * open, or send reports that get no answer.
+ */
+export const mayBeSession = (
+  cluster: ClusterHealth,
+  peer: InstanceState | undefined,
+  { count }: PeerWait,
+): boolean =>
+  peer?.verdict === 'ok' && cluster.services.get(peer.service)?.quorum !== undefined && count <= 2;
 
 /** Whether the usual waits of the node's connections are known, so that a long poll can be told from a stall. */
 export const hasBaseline = ({ facts }: ClusterHealth, { node }: InstanceState): boolean =>
@@ -247,10 +284,15 @@ const callDelays = (cluster: ClusterHealth): readonly Delay[] =>
         waitMs >= UNUSUAL_CALLS.eachMs &&
         (!hasProgress || (count > 2 && waitMs >= UNUSUAL_CALLS.onceMs)),
     )
-    .filter(
-      ({ sinceMs = 0, lastMs = 0, waitMs = 0 }) =>
-        lastMs - sinceMs >= UNUSUAL_CALLS.lastingMs || waitMs >= UNUSUAL_CALLS.onceMs,
-    )
+    .filter(({ instance, ...wait }) => {
+      const { sinceMs = 0, lastMs = 0, waitMs = 0 } = wait;
+      if (waitMs >= UNUSUAL_CALLS.onceMs) return true;
+      // A session that has moved to another member is not in the baseline, which is kept for each peer.
+      return (
+        lastMs - sinceMs >= UNUSUAL_CALLS.lastingMs &&
+        !mayBeSession(cluster, awaitedInstance(cluster, instance, wait), wait)
+      );
+    })
     .map(({ instance, sinceMs = 0 }) => ({ instance, source: 'calls', isHarmful: false, sinceMs }));
 
 /** The instances whose slowest requests take many times as long as before, although none counts as slow yet. */

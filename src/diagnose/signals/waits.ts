@@ -11,15 +11,15 @@ import { groupsOf, pick } from '../../model/collections.ts';
 import { DOCKER_UNITS } from '../../model/containers.ts';
 import type { Suspicion } from '../../model/focus.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import { instanceAt, membersOf, nodeAtAddress, oncePerCluster } from '../../model/lookup.ts';
+import { instanceAt, membersOf, oncePerCluster } from '../../model/lookup.ts';
 import { sortByScores } from '../../model/sort-by-scores.ts';
 import { formatLatency } from '../../model/text/durations.ts';
 import { plural } from '../../model/text/phrases.ts';
-import { allDependencies, dependenciesOf, portsOf, serviceTitle } from '../../model/topology/graph.ts';
-import type { ServiceName, Topology, UnitName } from '../../model/topology.ts';
+import { allDependencies, dependenciesOf, serviceTitle } from '../../model/topology/graph.ts';
+import type { UnitName } from '../../model/topology.ts';
 import type { PeerWait } from '../../model/traffic.ts';
 import { isUp } from '../../model/unit-state.ts';
-import { type Delay, delaysOf, hasBaseline, instanceOfUnit, withInstances } from './delays.ts';
+import { awaitedInstance, type Delay, delaysOf, hasBaseline, mayBeSession, withInstances } from './delays.ts';
 
 /** One instance waits for another. `to` is undefined for a peer that is not watched. */
 export type Hop = {
@@ -35,21 +35,6 @@ const LONG_POLL_MS = 120_000;
 /** The costly signals are read on at most this many nodes for each service. */
 const SAMPLED_INSTANCES = 5;
 
-/** The services that have this port in the topology, followed by those on which discovery has seen it earlier. */
-const ownersOfPort = ({ services, entryPoints = [] }: Topology, port: number): readonly ServiceName[] => [
-  ...services.filter((service) => portsOf(service).includes(port)).map(({ name }) => name),
-  ...entryPoints.flatMap(({ check, holder }) => (check.port === port && holder?.service) || []),
-];
-
-/** The instance that is seen to listen on a node's port, or else the first owner of that port on the node. */
-const listenerAt = (cluster: ClusterHealth, node: NodeName, port: number): InstanceState | undefined => {
-  const { unit = '' } = cluster.facts.waits.get(node)?.listeners.find((one) => one.port === port) ?? {};
-  const [declaredInstance] = ownersOfPort(cluster.topology, port).flatMap(
-    (service) => instanceAt(cluster, { service, node }) ?? [],
-  );
-  return instanceOfUnit(cluster, node, unit) ?? declaredInstance;
-};
-
 export const runsContainers = ({ facts }: ClusterHealth, { node, unit }: InstanceState): boolean =>
   facts.programs.get(node)?.some((one) => one.container && one.unit === unit?.unit) === true;
 
@@ -61,8 +46,7 @@ const forwardsToContainers = (cluster: ClusterHealth, instance: InstanceState): 
 export const observedHops = oncePerCluster((cluster) => {
   const hops = withInstances(cluster, cluster.facts.waits, ({ waits }) => waits).flatMap(
     ({ instance: from, ...wait }): Hop | [] => {
-      const node = nodeAtAddress(cluster, wait.host, from.node);
-      const to = node === undefined ? undefined : listenerAt(cluster, node, wait.port);
+      const to = awaitedInstance(cluster, from, wait);
       return to?.service === from.service || forwardsToContainers(cluster, from) ? [] : { from, to, wait };
     },
   );
@@ -89,10 +73,8 @@ const explainsDelay = ({ from, to, wait }: Hop, delay: Delay, cluster: ClusterHe
   if (needsSevereWait && waitMs < SEVERE_WAIT_MS) return false;
   // With a baseline, the usual long polls are already left out. Without one, they must be recognised here.
   if (hasBaseline(cluster, from) || hasAcceptQueue) return true;
-  // The clients of a coordination service keep a watch or two open.
-  const isWatch = to?.verdict === 'ok' && cluster.services.get(to.service)?.quorum && count <= 2;
   const delayAgeMs = cluster.atMs - delay.sinceMs;
-  return !isWatch && waitMs < delayAgeMs + LONG_POLL_MS;
+  return !mayBeSession(cluster, to, wait) && waitMs < delayAgeMs + LONG_POLL_MS;
 };
 
 /** The time that the hop's connections lose together. A wait that was not measured counts as a severe one. */

@@ -17,6 +17,7 @@ import type { ErrorPattern } from '../../../src/model/log.ts';
 import type { Observation } from '../../../src/model/observation.ts';
 import type { Service } from '../../../src/model/topology.ts';
 import type { NodeWaits, PeerWait } from '../../../src/model/traffic.ts';
+import { smallWorld } from '../act/plan/small-cluster.ts';
 import { evaluateSiteWith, requestFailure, siteWorldWith, trafficOn } from './web-site.ts';
 import {
   advanceClock,
@@ -399,4 +400,18 @@ describe('a single error in the log of a dependency', () => {
   ])('is no cause if %s', (_, pattern) => {
     expect(causeWith(pattern)).toMatchObject({ kind: 'stalled', services: ['pooler'] });
   });
+});
+
+it.each([
+  ['short waits of a session that has reconnected', { count: 1, waitMs: 1100 }, []],
+  ['short waits on three connections', { count: 3, waitMs: 1100 }, ['anomaly']],
+  ['a long wait', { count: 1, waitMs: 3000 }, ['anomaly']],
+])('judges the calls to a healthy coordination service: %s', (_, overrides, roles) => {
+  const services = { app: {}, store: { quorum: {} } };
+  const observation = socketsOn('node01', {
+    waits: [waitingOn('app', '127.0.0.1', 3300, overrides)],
+    listeners: [{ unit: 'store.service', port: 3300 }],
+  });
+  const { findings } = evaluateWorld(withObservations(smallWorld({ services, nodes: 3 }), [observation]));
+  expect(findings.map(({ role }) => role)).toEqual(roles);
 });
