@@ -26,8 +26,8 @@ type Level = { readonly count: number; readonly ms: number; readonly ids: Readon
 /** Consecutive readings in which a flow was above its usual level. Times are by our clock, ms. */
 export type Episode = Omit<FlowReading, 'samples' | 'mayBeIdle'> &
   Level & {
-    /** The longest duration among the readings in which the flow was clearly not idle. */
-    readonly clearMs: number;
+    /** The longest duration among the readings in which the flow was definitely not idle. */
+    readonly definiteMs: number;
     readonly sinceMs: number;
     readonly lastMs: number;
     readonly readings: number;
@@ -87,7 +87,7 @@ const extendEpisode = (
   count: samples.length,
   // A reading may catch a slow request at its very beginning, so the longest wait of the episode counts.
   ...pick(raiseLevel(previous, samples), 'ms', 'ids'),
-  clearMs: Math.max(previous?.clearMs ?? 0, mayBeIdle ? 0 : longestMs(samples)),
+  definiteMs: Math.max(previous?.definiteMs ?? 0, mayBeIdle ? 0 : longestMs(samples)),
   sinceMs: previous?.sinceMs ?? nowMs,
   lastMs: nowMs,
   readings: (previous?.readings ?? 0) + 1,

@@ -96,13 +96,14 @@ const hasPromptResponse = (connection: TcpConnection): boolean =>
   (responseMs(connection) ?? WAIT_MS) < WAIT_MS;
 
 /**
- * Whether the client may have confirmed a message of the server, as Ceph's clients do, and expects no answer. Until its
- * next heartbeat, the timers are the same as those of a request that has directly followed a response.
+ * Whether the client may have sent an application-level acknowledgement, as Ceph's clients do, and expects no answer.
+ * Until its next heartbeat, the timers are the same as those of a request that has directly followed a response.
  */
-const mayHaveConfirmed = ({ info }: TcpConnection): boolean =>
+const mayHaveAcknowledged = ({ info }: TcpConnection): boolean =>
   info.data_segs_in > 0 &&
   info.unacked === 0 &&
-  Math.abs(info.lastrcv - info.lastsnd) <= REACTION_MS &&
+  info.lastrcv >= info.lastsnd &&
+  info.lastrcv - info.lastsnd <= REACTION_MS &&
   info.lastsnd < HEARTBEAT_WITHIN_MS;
 
 /** How long a client has waited for a response before it closed the connection, ms. Its FIN was the last ACK. */
@@ -205,7 +206,7 @@ export const measureFlows = (connections: readonly TcpConnection[]): readonly Fl
       const [first] = flow;
       const hasProgress = flow.some(hasPromptResponse);
       const mayBeIdle =
-        samples.length === 1 && flow.some((one) => measure(one) !== undefined && mayHaveConfirmed(one));
+        samples.length === 1 && flow.some((one) => measure(one) !== undefined && mayHaveAcknowledged(one));
       return {
         kind,
         unit: first.unit,

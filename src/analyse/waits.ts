@@ -44,7 +44,7 @@ const waitOf = ({
   sinceMs,
   lastMs,
   hasProgress,
-  clearMs,
+  definiteMs,
 }: Episode): PeerWait => ({
   unit,
   host,
@@ -55,7 +55,7 @@ const waitOf = ({
   hasProgress,
   isConnecting: kind === 'connect',
   waitMs: ms,
-  clearWaitMs: clearMs,
+  definiteWaitMs: definiteMs,
   requests: ids.size,
   connections: new Set([...ids].map((id) => id.split('#')[0])).size,
 });
@@ -172,7 +172,7 @@ export const analyseWaits = (
   } else if (needsSockets(history, measurement.atMs, context)) {
     history.readMs = measurement.atMs;
     if (measurement.kind === 'sockets') history.latest = addSockets(history, measurement, context);
-    // What was last seen stays valid across one failed reading, but not for good.
+    // The waits that were last seen stay valid across one failed reading, but not for good.
     else if (!hasRecentEpisode(history.flows, measurement.atMs))
       history.latest = withoutWaits(history.latest.listeners);
   }

@@ -132,8 +132,8 @@ const waitSchema = flowSchema.extend({
   isConnecting: z.boolean(),
   /** The longest time that a request was seen to be open, or that an answer took. */
   waitMs: z.number().optional(),
-  /** The same without the readings in which the connection may have been idle. Older recordings lack this. */
-  clearWaitMs: z.number().optional(),
+  /** Like `waitMs`, but without the readings in which the connection may have been idle. Older recordings lack this. */
+  definiteWaitMs: z.number().optional(),
   /** The number of different requests that were seen to wait from `sinceMs` to `lastMs`, by our clock. */
   requests: z.number().optional(),
   /** The number of different connections that those requests used. */

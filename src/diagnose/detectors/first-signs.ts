@@ -104,10 +104,10 @@ const newErrors = (cluster: ClusterHealth): readonly Sign[] =>
 const leadsTo = ({ to }: Hop, next: Hop, cluster: ClusterHealth): boolean =>
   to !== undefined && (next.from === to || localBackends(to, cluster).includes(next.from));
 
-/** Leaves out the connections that may be idle, unless their instance clearly waits, or a chain of waits leads to it. */
+/** Leaves out the connections that may be idle, unless their instance has a definite wait, or is reached from one. */
 const withoutIdleHops = (hops: readonly Hop[], cluster: ClusterHealth): readonly Hop[] => {
   const kept = new Set(
-    hops.filter(({ wait }) => wait.isConnecting || (wait.clearWaitMs ?? wait.waitMs ?? 0) >= LONG_WAIT_MS),
+    hops.filter(({ wait }) => wait.isConnecting || (wait.definiteWaitMs ?? wait.waitMs ?? 0) >= LONG_WAIT_MS),
   );
   // The outer loop also visits the hops that the inner one adds.
   for (const hop of kept)

@@ -93,16 +93,8 @@ export const awaitedInstance = (
   return node === undefined ? undefined : listenerAt(cluster, node, port);
 };
 
-/**
- * Whether the wait may be an ordinary session with a healthy coordination service. Its clients keep a watch or two
- * open, or send reports that get no answer.
- */
-export const mayBeSession = (
-  cluster: ClusterHealth,
-  peer: InstanceState | undefined,
-  { count }: PeerWait,
-): boolean =>
-  peer?.verdict === 'ok' && cluster.services.get(peer.service)?.quorum !== undefined && count <= 2;
+export const isHealthyQuorumMember = (cluster: ClusterHealth, instance: InstanceState | undefined): boolean =>
+  instance?.verdict === 'ok' && cluster.services.get(instance.service)?.quorum !== undefined;
 
 /** Whether the usual waits of the node's connections are known, so that a long poll can be told from a stall. */
 export const hasBaseline = ({ facts }: ClusterHealth, { node }: InstanceState): boolean =>
@@ -287,11 +279,10 @@ const callDelays = (cluster: ClusterHealth): readonly Delay[] =>
     .filter(({ instance, ...wait }) => {
       const { sinceMs = 0, lastMs = 0, waitMs = 0 } = wait;
       if (waitMs >= UNUSUAL_CALLS.onceMs) return true;
-      // A session that has moved to another member is not in the baseline, which is kept for each peer.
-      return (
-        lastMs - sinceMs >= UNUSUAL_CALLS.lastingMs &&
-        !mayBeSession(cluster, awaitedInstance(cluster, instance, wait), wait)
-      );
+      // A session may carry reports that get no answer. After a move to another member of the quorum, it has no baseline.
+      const mayBeSession =
+        wait.count === 1 && isHealthyQuorumMember(cluster, awaitedInstance(cluster, instance, wait));
+      return lastMs - sinceMs >= UNUSUAL_CALLS.lastingMs && !mayBeSession;
     })
     .map(({ instance, sinceMs = 0 }) => ({ instance, source: 'calls', isHarmful: false, sinceMs }));
 

@@ -19,7 +19,14 @@ import { allDependencies, dependenciesOf, serviceTitle } from '../../model/topol
 import type { UnitName } from '../../model/topology.ts';
 import type { PeerWait } from '../../model/traffic.ts';
 import { isUp } from '../../model/unit-state.ts';
-import { awaitedInstance, type Delay, delaysOf, hasBaseline, mayBeSession, withInstances } from './delays.ts';
+import {
+  awaitedInstance,
+  type Delay,
+  delaysOf,
+  hasBaseline,
+  isHealthyQuorumMember,
+  withInstances,
+} from './delays.ts';
 
 /** One instance waits for another. `to` is undefined for a peer that is not watched. */
 export type Hop = {
@@ -73,8 +80,10 @@ const explainsDelay = ({ from, to, wait }: Hop, delay: Delay, cluster: ClusterHe
   if (needsSevereWait && waitMs < SEVERE_WAIT_MS) return false;
   // With a baseline, the usual long polls are already left out. Without one, they must be recognised here.
   if (hasBaseline(cluster, from) || hasAcceptQueue) return true;
+  // The clients of a coordination service keep a watch or two open.
+  const isWatch = isHealthyQuorumMember(cluster, to) && count <= 2;
   const delayAgeMs = cluster.atMs - delay.sinceMs;
-  return !mayBeSession(cluster, to, wait) && waitMs < delayAgeMs + LONG_POLL_MS;
+  return !isWatch && waitMs < delayAgeMs + LONG_POLL_MS;
 };
 
 /** The time that the hop's connections lose together. A wait that was not measured counts as a severe one. */

@@ -6,8 +6,10 @@
 # Right: no alarm.
 # False: requests (may )?fail|is down|is waiting for
 stage() {
-  on node01 'for round in $(seq 14); do
-    for socket in $(ss -Htnp dport = :3300 | awk "/ceph-mgr/ { print \$4 }"); do ss -K src "$socket"; done
+  on node01 'for round in $(seq 9); do
+    sockets=$(ss -Htnp dport = :3300 | awk "/ceph-mgr/ { print \$4 }")
+    [ -n "$sockets" ]
+    for socket in $sockets; do ss -K src "$socket"; done
     sleep 10
   done'
 }

@@ -1,4 +1,4 @@
-/** Replays the minute before the fault of a trace, in which a Ceph gateway confirms a message of an OSD. */
+/** Replays the minute before the fault of a trace, in which a Ceph gateway acknowledges a message of an OSD. */
 import { expect, test } from 'vitest';
 import { readTrace } from '../../../bench/traces/files.ts';
 import { replay } from '../../../bench/traces/replay.ts';
@@ -11,12 +11,12 @@ const clusters = [
     .map(({ cluster }) => cluster),
 ];
 
-test('a confirmation that gets no answer is no sign of a fault', () => {
+test('an application-level acknowledgement is no sign of a fault', () => {
   const signs = clusters.flatMap(({ findings }) => findings.filter(({ kind }) => kind === 'first-sign'));
   expect(new Set(signs.map(({ summary }) => summary))).toEqual(new Set());
 });
 
-test('the peer of a connection is the program that listens on its node, although the port has another owner elsewhere', () => {
+test('a port is attributed to the unit that listens on it on the node of the peer', () => {
   // Port 6800 belongs to the manager on node01, and to the OSD on node02.
   const peers = clusters
     .flatMap((cluster) => [...observedHops(cluster).values()].flat())

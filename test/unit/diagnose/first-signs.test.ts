@@ -158,7 +158,7 @@ describe('a first error', () => {
 });
 
 describe('a first unusual wait', () => {
-  type Flow = Pick<PeerWait, 'unit' | 'port' | 'clearWaitMs'>;
+  type Flow = Pick<PeerWait, 'unit' | 'port' | 'definiteWaitMs'>;
   const withWaits = (hasBaseline: boolean, ...flows: readonly Flow[]): World => {
     const { nowMs } = healthySite;
     const measured = { count: 1, isConnecting: false, waitMs: 1500, sinceMs: nowMs, lastMs: nowMs };
@@ -197,18 +197,18 @@ describe('a first unusual wait', () => {
   });
 
   describe('on a connection that may be idle', () => {
-    const ambiguous = { unit: 'app.service', port: 6432, clearWaitMs: 350 };
+    const ambiguous = { unit: 'app.service', port: 6432, definiteWaitMs: 350 };
 
     it('is no sign by itself', () => {
       expect(sentenceOf(withWaits(true, ambiguous))).toMatch(HEALTHY);
     });
 
-    it('is named if a clear wait leads to it', () => {
+    it('is named if a definite wait leads to it', () => {
       const world = withWaits(true, ambiguous, { unit: 'proxy.service', port: 8080 });
       expect(sentenceOf(world)).toBe('app is waiting for pooler on node01.');
     });
 
-    it('counts if its instance clearly waits on another connection', () => {
+    it('counts if its instance definitely waits on another connection', () => {
       const world = withWaits(true, ambiguous, { unit: 'app.service', port: 9999 });
       expect(sentenceOf(world)).toBe('app is waiting for pooler on node01.');
     });

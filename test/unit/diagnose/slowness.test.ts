@@ -403,10 +403,10 @@ describe('a single error in the log of a dependency', () => {
 });
 
 it.each([
-  ['short waits of a session that has reconnected', { count: 1, waitMs: 1100 }, []],
-  ['short waits on three connections', { count: 3, waitMs: 1100 }, ['anomaly']],
-  ['a long wait', { count: 1, waitMs: 3000 }, ['anomaly']],
-])('judges the calls to a healthy coordination service: %s', (_, overrides, roles) => {
+  ['short waits of a session that has reconnected are no anomaly', { count: 1, waitMs: 1100 }, []],
+  ['short waits on two connections at once are an anomaly', { count: 2, waitMs: 1100 }, ['anomaly']],
+  ['a long wait is an anomaly', { count: 1, waitMs: 3000 }, ['anomaly']],
+])('at a healthy member of a quorum, %s', (_, overrides, roles) => {
   const services = { app: {}, store: { quorum: {} } };
   const observation = socketsOn('node01', {
     waits: [waitingOn('app', '127.0.0.1', 3300, overrides)],

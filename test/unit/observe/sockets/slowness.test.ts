@@ -55,31 +55,38 @@ describe('a client whose last data has no answer', () => {
     `ESTAB 0 0 10.0.0.1:${port} 10.0.0.2:6800 cgroup:/system.slice/web.service`,
     `\t cubic data_segs_out:3 ${info}`,
   ];
-  /** The timers of a healthy Ceph gateway that has confirmed a message of an OSD. */
-  const CONFIRMED = 'data_segs_in:78 lastsnd:4140 lastrcv:4140 lastack:4096';
+  /** The timers of a healthy Ceph gateway that has acknowledged a message of an OSD. */
+  const ACKNOWLEDGED = 'data_segs_in:78 lastsnd:4140 lastrcv:4140 lastack:4096';
 
   it('may be idle if it has sent directly after it received a message', () => {
-    expect(measure(client(CONFIRMED))).toMatchObject([{ kind: 'wait', mayBeIdle: true }]);
+    expect(measure(client(ACKNOWLEDGED))).toMatchObject([{ kind: 'wait', mayBeIdle: true }]);
   });
 
   it.each([
     ['it has sent after a pause', client('data_segs_in:78 lastsnd:4140 lastrcv:9000 lastack:4096')],
     ['it has never received anything', client('lastsnd:4140 lastrcv:4144 lastack:4140')],
+    [
+      'it has received only a TLS handshake, which ended after its request',
+      [
+        'ESTAB 0 0 10.0.0.1:40000 192.0.2.7:443 cgroup:/system.slice/web.service',
+        '\t cubic data_segs_out:3 data_segs_in:4 lastsnd:4140 lastrcv:4128 lastack:4128',
+      ],
+    ],
     ['a heartbeat is overdue', client('data_segs_in:78 lastsnd:6140 lastrcv:6140 lastack:6096')],
-    ['its data is still in flight', client(`${CONFIRMED} unacked:1`)],
-    ['a second connection waits too', [...client(CONFIRMED), ...client(CONFIRMED, 40_001)]],
-  ])('clearly waits if %s', (_, lines) => {
+    ['its data is still in flight', client(`${ACKNOWLEDGED} unacked:1`)],
+    ['a second connection waits too', [...client(ACKNOWLEDGED), ...client(ACKNOWLEDGED, 40_001)]],
+  ])('definitely waits if %s', (_, lines) => {
     expect(measure(lines)).toMatchObject([{ kind: 'wait', mayBeIdle: false }]);
   });
 
-  it('has clearly waited only as long as the clear readings of its episode show', () => {
+  it('has a definite wait that excludes the readings in which it may have been idle', () => {
     const history = newFlowHistory();
     const add = (ms: number, mayBeIdle: boolean, nowMs: number) => {
       const flow = { unit: 'app.service', host: '10.0.0.2', port: 6379, samples: [{ id: 'a#1', ms }] };
       return addReading(history, [{ ...flow, kind: 'wait', mayBeIdle }], 'none', nowMs);
     };
     add(350, false, 0);
-    expect(add(4140, true, 5000)).toMatchObject([{ ms: 4140, clearMs: 350 }]);
+    expect(add(4140, true, 5000)).toMatchObject([{ ms: 4140, definiteMs: 350 }]);
   });
 });
 
