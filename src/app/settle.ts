@@ -14,7 +14,7 @@ import { lagOfPoll } from '../facts/console-lag.ts';
 import { applyObservations, emptyFacts, failureOf } from '../facts/fold-facts.ts';
 import { isolateUnreadable } from '../facts/unreadable-observations.ts';
 import { type Clock, localZone } from '../lib/clock.ts';
-import { pause } from '../lib/pause.ts';
+import { pause, untilAborted } from '../lib/pause.ts';
 import { tryRead } from '../lib/try-read.ts';
 import type { Cluster, EvaluationOptions, InstanceState } from '../model/cluster.ts';
 import type { CheckTarget, NodeName } from '../model/inventory.ts';
@@ -48,7 +48,10 @@ export type SettleOptions = {
 const withLogin = (connections: SshPool | undefined, stopped: AbortSignal) => {
   let login: Promise<unknown> | undefined;
   const ensureLogin = (): Promise<unknown> | undefined => {
-    login ??= connections?.preflight({ interactive: false, write: () => {}, signal: stopped });
+    // A stop ends only the wait. The next poll may need these logins, and sshd logs one that is cut off as an error.
+    login ??=
+      connections &&
+      Promise.race([connections.preflight({ interactive: false, write: () => {} }), untilAborted(stopped)]);
     return login;
   };
   /** Repeats a check that failed before the login: behind a jump host, ssh may have to carry the check. */

@@ -4,9 +4,9 @@ import { dirname, join, resolve } from 'node:path';
 import { builtinTopology } from '../config/topology/builtin.ts';
 import { MAX_NODES, scenarioNamed, scenarios } from '../demo/sim/scenarios.ts';
 import type { Demo } from '../demo/start.ts';
+import { untilAborted } from '../lib/pause.ts';
 import { type CommandContext, defineCommand, exitCode, refusal } from './command.ts';
 import { choice, consoleFlags, file, speed, wholeNumber } from './command-line/flags.ts';
-import { untilAborted } from './live.ts';
 import { readConfig } from './load-config.ts';
 import { trustWritten } from './trust.ts';
 

@@ -1,6 +1,5 @@
 /** Connects a command without a screen to the nodes, and waits for their data. */
 
-import { once } from 'node:events';
 import { tmpdir } from 'node:os';
 import { settle, waiting } from '../act/outcome/settle.ts';
 import type { App, AppOptions } from '../app/app.ts';
@@ -91,14 +90,6 @@ export const loginMs = (nodes: number): number => FIRST_DATA_MS * Math.ceil(node
 
 export const firstDataMs = ({ inventory }: Config): number =>
   Math.min(FIRST_DATA_MAX_MS, loginMs(inventory.nodes.length));
-
-/**
- * Resolves when the signal aborts. `util.aborted` is not used, because it would never resolve for a signal of
- * `AbortSignal.any` that has been garbage-collected.
- */
-export const untilAborted = async (signal: AbortSignal): Promise<void> => {
-  if (!signal.aborted) await once(signal, 'abort');
-};
 
 /**
  * Waits until `isSatisfied` accepts the state, the time is up, or a signal comes. Time in which this process could not

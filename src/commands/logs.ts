@@ -1,6 +1,7 @@
 /** `plasmatop logs`: merges the journals of services, steps and nodes, and prints them once or follows them. */
 
 import type { Config } from '../config/types.ts';
+import { untilAborted } from '../lib/pause.ts';
 import { appendBatches, EMPTY_LOG } from '../logs/buffer.ts';
 import type { LogBatch, LogBuffer, LogPart, LogRow, LogSource } from '../logs/log-types.ts';
 import { SEARCH_HOURS } from '../logs/log-types.ts';
@@ -33,7 +34,7 @@ import {
   type ValueType,
   wholeNumber,
 } from './command-line/flags.ts';
-import { connect, loginMs, untilAborted } from './live.ts';
+import { connect, loginMs } from './live.ts';
 import { loadConfigWithServices } from './load-config.ts';
 import { asciiOnly, droppingWriter } from './print.ts';
 import { hasSsh, readTargets, resolveNodeArg } from './targets.ts';

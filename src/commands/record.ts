@@ -1,9 +1,10 @@
 /** `plasmatop record`: records like an open console, without a screen, until stopped. */
 
+import { untilAborted } from '../lib/pause.ts';
 import { defineCommand, exitCode } from './command.ts';
 import { nodes } from './command-line/flags.ts';
 import { recordConsole } from './console/record.ts';
-import { untilAborted, withApp } from './live.ts';
+import { withApp } from './live.ts';
 import { loadConfigWithServices } from './load-config.ts';
 
 export const command = defineCommand({

@@ -1,4 +1,6 @@
-/** Waits for a time that a signal may cut short. */
+/** Waits for a signal, or for a time that a signal may cut short. */
+
+import { once } from 'node:events';
 
 /** Resolves after `ms`, or as soon as the signal aborts. Never rejects. */
 export const pause = (ms: number, signal: AbortSignal): Promise<void> =>
@@ -12,3 +14,11 @@ export const pause = (ms: number, signal: AbortSignal): Promise<void> =>
     if (signal.aborted) end();
     else signal.addEventListener('abort', end);
   });
+
+/**
+ * Resolves when the signal aborts. `util.aborted` is not used, because it would never resolve for a signal of
+ * `AbortSignal.any` that has been garbage-collected.
+ */
+export const untilAborted = async (signal: AbortSignal): Promise<void> => {
+  if (!signal.aborted) await once(signal, 'abort');
+};

@@ -1,10 +1,11 @@
 /** `plasmatop metrics`: serves what the console sees in Prometheus' text format, until stopped. */
 
 import { DEFAULT_SERIES_NAMES } from '../../config/credentials.ts';
+import { untilAborted } from '../../lib/pause.ts';
 import { recordingRules } from '../../observe/prometheus/queries.ts';
 import { defineCommand, exitCode, refusal } from '../command.ts';
 import { nodes } from '../command-line/flags.ts';
-import { untilAborted, withApp } from '../live.ts';
+import { withApp } from '../live.ts';
 import { loadConfigWithServices } from '../load-config.ts';
 import { exporterHealth } from './health.ts';
 import { authority, DEFAULT_LISTEN, explainListenError, isLoopback, listenAddress } from './listen.ts';
