@@ -48,7 +48,9 @@ export type SettleOptions = {
 const withLogin = (connections: SshPool | undefined, stopped: AbortSignal) => {
   let login: Promise<unknown> | undefined;
   const ensureLogin = (): Promise<unknown> | undefined => {
-    // A stop ends only the wait. The next poll may need these logins, and sshd logs one that is cut off as an error.
+    if (stopped.aborted) return undefined;
+    // Stopping ends the wait, but not the logins: the next poll may need them, and sshd reports an interrupted login as
+    // an error. Closing the pool ends them.
     login ??=
       connections &&
       Promise.race([connections.preflight({ interactive: false, write: () => {} }), untilAborted(stopped)]);

@@ -1,6 +1,6 @@
 /** Tests the early poll of `status`, which shares its ssh connections with the discovery and the poll after it. */
 
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
@@ -14,16 +14,17 @@ it('a poll that is abandoned returns at once, and does not cut off a login that 
   const directory = mkdtempSync(join(tmpdir(), 'pt-early-'));
   const service = '{ name: store, unit: store.service, checks: [{ id: port, kind: tcp, port: 5432 }] }';
   writeFileSync(join(directory, 'one.yaml'), `name: one\nservices: [${service}]\n`);
-  const server = await startSshServer({ exec: (_, channel) => finishCommand(channel, 0) });
-  // A `Match exec` holds up each ssh until the test lets it go on.
-  const [hasBegun, mayGoOn] = [join(directory, 'has-begun'), join(directory, 'may-go-on')];
-  const gate = `touch ${hasBegun}; until [ -e ${mayGoOn} ] || [ ! -d ${directory} ]; do sleep 0.05; done`;
-  writeFileSync(join(directory, 'ssh_config'), `Include ${server.configFile}\nMatch exec "${gate}"\n`);
+  // The server holds up the login until it is approved.
+  const approval = Promise.withResolvers<void>();
+  const server = await startSshServer({
+    approval: approval.promise,
+    exec: (_, channel) => finishCommand(channel, 0),
+  });
   const text = [
     'topology: one.yaml',
     'via: ssh',
     'nodes: [{ name: node01, address: 127.0.0.1, ssh: node01 }]',
-    `ssh: { config: ${join(directory, 'ssh_config')} }`,
+    `ssh: { config: ${server.configFile} }`,
   ];
   writeFileSync(join(directory, 'plasmatop.yaml'), text.join('\n'));
   const loaded = loadConfig({ env: {}, cwd: directory, home: directory, file: 'plasmatop.yaml' });
@@ -45,10 +46,11 @@ it('a poll that is abandoned returns at once, and does not cut off a login that 
   const stop = new AbortController();
   const options = { clock: systemClock, random: Math.random, stopped: stop.signal, onFault: expect.fail };
   const poll = pollUntilSettled(loaded.config, pool, options);
-  await expect.poll(() => existsSync(hasBegun) && states.includes('connecting')).toBe(true);
+  await expect.poll(() => server.connections()).toBe(1);
   stop.abort();
   await poll;
-  writeFileSync(mayGoOn, '');
+  approval.resolve();
   await expect.poll(() => states.length).toBeGreaterThan(1);
   expect(states).toEqual(['connecting', 'up']);
+  expect(server.connections()).toBe(1);
 });
