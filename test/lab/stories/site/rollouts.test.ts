@@ -79,7 +79,7 @@ it('after a hang-up, the running restart finishes and puts its server back', asy
   const session = await operator.open(120, 40);
   await session.until(HEALTHY);
   await session.press(...paletteKeys(`restart ${PHP} node02`));
-  await session.until(/Type "php8\.2-fpm"/u);
+  await session.until(/Type "php8\.2-fpm".*after the name/su);
   await session.press(...PHP);
   await confirmDialog(session);
   await expect.poll(() => serverStatus('node02')).toBe('DOWN');
@@ -98,7 +98,7 @@ it('a drain by hand is shown to everybody, is offered in an outage, and ends wit
   const session = await operator.open(120, 40);
   await session.until(/next +undrain nginx on node02 +:undrain/u);
   await session.press(...paletteKeys('undrain'));
-  await session.until(/somebody else has drained web\/node02.*Type "nginx"/su);
+  await session.until(/somebody else has drained web\/node02.*Type "nginx".*after the name/su);
   await session.press(...'nginx');
   await confirmDialog(session);
   await expect.poll(() => serverStatus('node02')).toBe('UP');
