@@ -56,7 +56,7 @@ export const ACCESS_STATUS =
   / HTTP\/[\d.]{1,3}" (\d)\d\d |\d\/\+?\d{1,9} (\d)\d\d \+?\d|\| (\d)\d\d \||"status": ?([1-5])\d\d\b|"size": ?\d+, ?"status": ?(0)\b/u;
 /** A request, a login or a query. A client has chosen parts of such a line, often without quotes around them. */
 const REQUEST =
-  /\b(?:GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS)[ "|]{1,9}\/|\bHTTP\/\d|, client: |#\d+: \*\d+ |\b(?:[Cc]lient|rhost|helo|uri)(?:=|":)|[Uu]ser.?[Aa]gent"?[:=]|\[client |\b(?:for|[Ii]nvalid|[Uu]nknown|authenticating) user |\buser=<|\b(?:[Ll]ogin|[Aa]uthentication) (?:failed|failure)|\b[Ff]ailed (?:login|password)|\b(?:STATEMENT|QUERY|NOQUEUE):/u;
+  /\b(?:GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS)[ "|]{1,9}\/|\bHTTP\/\d| - - \[\d\d\/[A-Z][a-z]{2}\/\d{4}|, client: |#\d+: \*\d+ |\b(?:[Cc]lient|rhost|helo|uri)(?:=|":)|[Uu]ser.?[Aa]gent"?[:=]|\[client |\b(?:for|[Ii]nvalid|[Uu]nknown|authenticating) user |\buser=<|\b(?:[Ll]ogin|[Aa]uthentication) (?:failed|failure)|\b[Ff]ailed (?:login|password)|\b(?:STATEMENT|QUERY|NOQUEUE):/u;
 
 /** Whether a client may have chosen parts of the text. */
 export const isAboutRequest = (text: string): boolean => REQUEST.test(text);

@@ -97,6 +97,12 @@ describe('a first error', () => {
     expect(sentenceOf(withError(healthySite, { text: 'login failed for user ada' }))).toMatch(HEALTHY);
   });
 
+  it("is no sign if it is a web server's reason for rejecting a request", () => {
+    // Python logs the request in the next line, which may arrive with a later batch.
+    const text = '<address> - - [09/Jan/2027 09:14:41] code 404, message File not found';
+    expect(sentenceOf(withError(healthySite, { text }))).toMatch(HEALTHY);
+  });
+
   it('is no sign if it has ended with a restart', () => {
     const units = ['database', 'pooler', 'app', 'web', 'proxy'].map((name) =>
       makeUnit(name, name === 'app' ? { inactiveExitMs: 500_000 - 5000 } : {}),
