@@ -3,6 +3,7 @@ purpose: sends notifications for the alerts of Prometheus
 tested: [0.28.1, 0.33.1]
 units: [prometheus-alertmanager, alertmanager]
 programs: [alertmanager, prometheus-alertmanager]
+onlyScratchFiles: true
 start: 2s
 interchangeable: true
 checks:

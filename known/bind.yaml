@@ -2,6 +2,7 @@ title: BIND
 purpose: answers DNS queries
 tested: [9.20.30]
 units: [named, bind9]
+onlyScratchFiles: true
 start: 2s
 interchangeable: true
 checks:

@@ -2,6 +2,7 @@ title: Caddy
 purpose: serves websites
 tested: [2.6.2]
 units: [caddy, caddy-api]
+onlyScratchFiles: true
 start: 2s
 interchangeable: true
 configuration: caddy

@@ -1,6 +1,7 @@
 title: Ceph monitor
 purpose: maintains the map of a Ceph cluster
 units: [ceph-mon]
+onlyScratchFiles: true
 start: 5s
 checks:
   # Only a password tells more. The metrics of Ceph's manager go on to show a quorum that is lost.

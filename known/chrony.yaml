@@ -3,6 +3,7 @@ purpose: synchronises the clock with NTP servers
 tested: [4.6.1]
 units: [chrony, chronyd]
 programs: [chronyd]
+onlyScratchFiles: true
 start: 2s
 interchangeable: true
 checks:

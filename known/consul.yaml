@@ -2,6 +2,7 @@ title: Consul
 purpose: provides service discovery and a key-value store
 tested: [1.7.3]
 units: [consul]
+onlyScratchFiles: true
 start: 10s
 isMonitor: true
 checks:

@@ -2,6 +2,7 @@ title: Corosync
 purpose: provides membership and quorum for Pacemaker
 tested: [3.1.9]
 units: [corosync]
+onlyScratchFiles: true
 start: 2s
 checks:
   # Its tools answer only root, but it logs each change of its members and of its quorum.

@@ -2,6 +2,7 @@ title: dnsmasq
 purpose: provides DNS and DHCP
 tested: ['2.91']
 units: [dnsmasq]
+onlyScratchFiles: true
 start: 1s
 interchangeable: true
 checks:

@@ -3,6 +3,7 @@ purpose: keeps configuration and locks
 tested: [3.4.23, 3.5.16]
 units: [etcd]
 programs: [etcd]
+onlyScratchFiles: true
 start: 5s
 checks:
   - id: metrics

@@ -3,6 +3,7 @@ purpose: provides S3-compatible object storage
 tested: [2.2.0]
 units: [garage]
 programs: [garage]
+onlyScratchFiles: true
 start: 2s
 checks:
   # It says 503 as soon as some writes fail, while all reads may work: that is a fault, but no refusal.

@@ -3,6 +3,7 @@ purpose: reports the metrics of Pacemaker and Corosync
 tested: [1.3.1, 1.4.0]
 units: [ha_cluster_exporter, prometheus-ha_cluster_exporter]
 programs: [ha_cluster_exporter]
+onlyScratchFiles: true
 start: 1s
 interchangeable: true
 isMonitor: true

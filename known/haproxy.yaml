@@ -3,6 +3,7 @@ purpose: balances requests across backend servers
 tested: [2.6.12, 3.2.26]
 units: [haproxy]
 programs: [haproxy]
+onlyScratchFiles: true
 start: 2s
 interchangeable: true
 isLoadBalancer: true

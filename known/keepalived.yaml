@@ -2,6 +2,7 @@ title: Keepalived
 purpose: moves a virtual IP address to a working node
 tested: [2.3.3]
 units: [keepalived]
+onlyScratchFiles: true
 start: 2s
 interchangeable: true
 checks:

@@ -2,6 +2,7 @@ title: Knot DNS
 purpose: answers DNS queries for its own zones
 tested: [3.4.6]
 units: [knot]
+onlyScratchFiles: true
 start: 2s
 interchangeable: true
 checks:

@@ -3,6 +3,7 @@ purpose: keeps the data of programs
 tested: [10.11.19, 11.8.9]
 units: [mariadb]
 programs: [mariadbd]
+onlyScratchFiles: true
 start: 5s
 checks:
   - id: state

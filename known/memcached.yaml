@@ -3,6 +3,7 @@ purpose: caches data in memory
 tested: [1.6.18]
 units: [memcached]
 programs: [memcached]
+onlyScratchFiles: true
 start: 1s
 checks:
   # Once all its connections are taken, its port still accepts more, and each is told an error.

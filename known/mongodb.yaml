@@ -3,6 +3,7 @@ purpose: stores JSON-like documents
 tested: [8.0.23, 8.3.7]
 units: [mongod, mongodb]
 programs: [mongod]
+onlyScratchFiles: true
 start: 5s
 checks:
   - id: state

@@ -2,6 +2,7 @@ title: Mosquitto
 purpose: passes MQTT messages between devices
 tested: [2.0.11, 2.0.21]
 units: [mosquitto]
+onlyScratchFiles: true
 start: 1s
 checks:
   # Each writes two lines to its log, as a mere connection does.

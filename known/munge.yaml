@@ -3,6 +3,7 @@ purpose: authenticates the users of Slurm
 tested: [0.5.16]
 units: [munge]
 programs: [munged]
+onlyScratchFiles: true
 start: 2s
 interchangeable: true
 checks:

@@ -3,6 +3,7 @@ purpose: stores relational data
 tested: [9.6.0]
 units: [mysql, mysqld]
 programs: [mysqld]
+onlyScratchFiles: true
 start: 5s
 checks:
   - id: state

@@ -3,6 +3,7 @@ purpose: serves websites
 tested: [1.22.1]
 units: [nginx]
 programs: [nginx]
+onlyScratchFiles: true
 start: 2s
 interchangeable: true
 logsMissingPages: true

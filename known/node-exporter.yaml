@@ -2,6 +2,7 @@ title: Node exporter
 purpose: reports the metrics of its node
 tested: [1.5.0, 1.9.0]
 units: [prometheus-node-exporter, node_exporter, node-exporter]
+onlyScratchFiles: true
 start: 1s
 interchangeable: true
 isMonitor: true

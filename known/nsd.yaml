@@ -2,6 +2,7 @@ title: NSD
 purpose: answers DNS queries for its own zones
 units: [nsd]
 programs: [nsd]
+onlyScratchFiles: true
 start: 2s
 interchangeable: true
 # Its control port logs an error for each connection without a client certificate.

@@ -2,6 +2,7 @@ title: OpenSearch
 purpose: indexes and searches documents
 tested: [3.5.0]
 units: [opensearch]
+onlyScratchFiles: true
 start: 30s
 checks:
   - id: cluster

@@ -1,5 +1,6 @@
 title: OpenSSH
 units: [ssh, sshd]
+onlyScratchFiles: true
 system: true
 # Open sessions have processes of their own, which outlive a restart.
 toleratesRestart: true

@@ -3,6 +3,7 @@ purpose: runs PostgreSQL with automatic failover
 tested: [3.0.2, 4.0.7, 4.1.5]
 units: [patroni]
 programs: [patroni]
+onlyScratchFiles: true
 start: 10s
 # It keeps its lock in one of these.
 needs: [{ unit: etcd, guess: true }, { unit: consul, guess: true }, { unit: zookeeper, guess: true }]

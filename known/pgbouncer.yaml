@@ -3,6 +3,7 @@ purpose: pools connections to PostgreSQL
 tested: [1.24.1]
 units: [pgbouncer]
 programs: [pgbouncer]
+onlyScratchFiles: true
 start: 1s
 interchangeable: true
 needs: [{ unit: postgresql, guess: true }, { unit: patroni, guess: true }]

@@ -3,6 +3,7 @@ purpose: stores relational data
 tested: ['18.6']
 units: [postgresql, postgresql-13, postgresql-14, postgresql-15, postgresql-16, postgresql-17, postgresql-18]
 programs: [postgres]
+onlyScratchFiles: true
 start: 5s
 keepsOldConfiguration: true
 checks:

@@ -2,6 +2,7 @@ title: Prometheus
 purpose: collects metrics and raises alerts
 tested: [2.34.0, 2.42.0, 3.5.3]
 units: [prometheus]
+onlyScratchFiles: true
 start: 10s
 isMonitor: true
 checks:

@@ -2,6 +2,7 @@ title: RabbitMQ
 purpose: passes messages between programs
 tested: [3.10.8, 4.2.5]
 units: [rabbitmq-server]
+onlyScratchFiles: true
 start: 15s
 checks:
   - id: alarms

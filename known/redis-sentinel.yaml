@@ -2,6 +2,7 @@ title: Redis Sentinel
 purpose: promotes a replica when the Redis primary fails
 tested: [8.0.2, 8.8.0]
 units: [redis-sentinel, valkey-sentinel]
+onlyScratchFiles: true
 start: 2s
 checks:
   - id: sentinels

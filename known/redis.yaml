@@ -3,6 +3,7 @@ purpose: keeps sessions, queues and caches in memory
 tested: [8.8.0]
 units: [redis-server, redis]
 programs: [redis-server]
+onlyScratchFiles: true
 start: 2s
 checks:
   - id: state

@@ -2,6 +2,7 @@ title: OpenLDAP
 purpose: provides an LDAP directory
 tested: [2.5.13, 2.6.10]
 units: [slapd]
+onlyScratchFiles: true
 start: 2s
 checks:
   - { id: ldap, kind: ldap, port: 389 }

@@ -3,6 +3,7 @@ purpose: queues jobs and assigns nodes to them
 tested: [24.11.5]
 units: [slurmctld]
 programs: [slurmctld]
+onlyScratchFiles: true
 start: 5s
 interchangeable: true
 needs: [{ unit: munge, sameNode: true }]

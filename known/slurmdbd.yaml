@@ -3,6 +3,7 @@ purpose: keeps the accounts and the history of jobs
 tested: [24.11.5]
 units: [slurmdbd]
 programs: [slurmdbd]
+onlyScratchFiles: true
 start: 5s
 interchangeable: true
 needs: [{ unit: munge, sameNode: true }, { unit: mariadb, guess: true }, { unit: mysql, guess: true }]

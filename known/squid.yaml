@@ -2,6 +2,7 @@ title: Squid
 purpose: forwards and caches web requests
 tested: ['5.7', '6.13']
 units: [squid]
+onlyScratchFiles: true
 start: 5s
 interchangeable: true
 checks:

@@ -3,6 +3,7 @@ purpose: looks up user accounts in a directory service
 tested: [2.10.1]
 units: [sssd]
 programs: [sssd]
+onlyScratchFiles: true
 start: 2s
 interchangeable: true
 checks:

@@ -3,6 +3,7 @@ purpose: balances requests across backend servers
 tested: [3.7.1]
 units: [traefik]
 programs: [traefik]
+onlyScratchFiles: true
 start: 2s
 interchangeable: true
 isLoadBalancer: true

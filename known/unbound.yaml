@@ -2,6 +2,7 @@ title: Unbound
 purpose: resolves DNS names for other hosts
 tested: [1.26.2]
 units: [unbound]
+onlyScratchFiles: true
 start: 1s
 interchangeable: true
 checks:

@@ -3,6 +3,7 @@ purpose: keeps sessions, queues and caches in memory
 tested: [8.1.1, 9.1.0]
 units: [valkey-server, valkey]
 programs: [valkey-server]
+onlyScratchFiles: true
 start: 2s
 checks:
   - id: state

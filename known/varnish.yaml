@@ -2,6 +2,7 @@ title: Varnish
 purpose: caches the pages of websites
 tested: [7.1.1, 7.7.0, 9.0.1]
 units: [varnish, vinyl-cache] # the second is the name of version 9
+onlyScratchFiles: true
 start: 2s
 interchangeable: true
 checks:

@@ -2,6 +2,7 @@ title: Vault
 purpose: keeps passwords, keys and certificates
 tested: [2.0.1]
 units: [vault, openbao]
+onlyScratchFiles: true
 start: 5s
 checks:
   - id: health

@@ -245,6 +245,7 @@ const actionsText = ({
   configTest,
   keepsOldConfiguration,
   toleratesRestart,
+  onlyScratchFiles,
 }: KnownSoftware): string | undefined =>
   [
     configTest &&
@@ -253,6 +254,7 @@ const actionsText = ({
       'A reload needs no typed name, because it keeps its old configuration after an error.',
     toleratesRestart &&
       'A restart needs no typed name if nothing depends on it, and no work in progress ends.',
+    onlyScratchFiles && 'Its temporary folders hold only scratch files.',
   ]
     .filter(Boolean)
     .join(' ') || undefined;

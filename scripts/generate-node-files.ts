@@ -19,6 +19,7 @@ import { READ_SCRIPT, readCommand } from '../src/observe/files/read-ranges.ts';
 import { FOLLOW_UP_SCRIPT } from '../src/observe/follow-ups/script.ts';
 import { LIST_PROCESSES } from '../src/observe/host/activity.ts';
 import { CLOUD_INIT_COMMAND } from '../src/observe/host/cloud-init.ts';
+import { ERASED_AT_BOOT_PARTS } from '../src/observe/host/erased-at-boot.ts';
 import { HANG_SURVEY_PARTS, PROGRAM_NAMES_COMMAND } from '../src/observe/host/host-collector.ts';
 import { hostCommand } from '../src/observe/host/host-command.ts';
 import { SHUTDOWN_PARTS } from '../src/observe/host/shutdown.ts';
@@ -130,7 +131,7 @@ const filterPlaceholders = (): Placeholders => {
       ...SHUTDOWN_PARTS.inhibitors,
       ...SHUTDOWN_PARTS.files,
       ...SHUTDOWN_PARTS.locks,
-      ...SHUTDOWN_PARTS.memory,
+      ...Object.values(ERASED_AT_BOOT_PARTS).flat(),
     ),
     accounts: allow(ACCOUNT_COMMAND, ...LINGERING_PARTS.lingering),
     changes: allowLines(CHANGES_COMMAND, RPM_COMMAND),

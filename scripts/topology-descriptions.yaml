@@ -90,8 +90,9 @@ services:
   limitations: The faults that no check can detect. The page of the service lists them.
   system: If true, the service belongs to the operating system.
   job: If true, the service need not be running, and only its failure is a fault.
-  safeToRepeat: If true, an extra run of this job does no harm, even after one that has failed halfway. Running it then needs no typed name. For a service, this applies to its ExecStartPre and ExecStartPost commands.
+  safeToRepeat: If true, an extra run of this job does no harm, even after one that has failed halfway. Running it then needs no typed name. For a service, this applies to its ExecStartPre, ExecStartPost, ExecStop and ExecStopPost commands.
   interchangeable: If true, each instance can do the work of any other, and a restart loses no data. Known software such as nginx has this by default.
+  onlyScratchFiles: If true, the private /tmp and the RuntimeDirectory= of the service hold nothing that must last, so a restart may erase them without a typed name. Most known software has this by default.
   drain: The commands that take an instance out of a load balancer before a restart, and put it back. HAProxy needs none.
   impact: What users lose when the service fails.
   level: The level of the service. The default is one above its highest dependency, or 0 for a service of the operating system.

@@ -2,7 +2,7 @@
 
 import { failedAttemptsIn } from '../act/audit/failed-attempts.ts';
 import { drainsUnderWayIn, failedReloadsIn, leftDrainedIn } from '../act/audit/leftovers.ts';
-import { maintenanceIn, maintenanceObservations } from '../act/audit/maintenance-windows.ts';
+import { maintenanceIn, maintenanceObservations, ownStopsIn } from '../act/audit/maintenance-windows.ts';
 import { type AuditEntry, personOf } from '../act/audit/records.ts';
 import { currentOperator, thisProcess } from '../act/audit-file/audit.ts';
 import { readAuditSince } from '../act/audit-file/read.ts';
@@ -35,17 +35,20 @@ export const readAuditFacts = async (
   report: (problem: string) => void,
   currentFacts?: Pick<
     ClusterFacts,
-    'maintenance' | 'failedAttempts' | 'failedReloads' | 'leftDrained' | 'drainsUnderWay'
+    'maintenance' | 'ownStops' | 'failedAttempts' | 'failedReloads' | 'leftDrained' | 'drainsUnderWay'
   >,
 ): Promise<readonly Observation[]> => {
   const { entries, problem } = await readAuditSince(config.audit.file, nowMs - MAX_MAINTENANCE_MS);
   if (problem !== undefined) report(`maintenance may be missing: ${problem}`);
   const attempts = Map.groupBy(failedAttemptsIn(entries, config, nowMs), ({ target }) => target.node);
   const isRunning = (entry: AuditEntry): boolean => isUnderWay(entry, thisProcess().host, nowMs);
-  const drained = leftDrainedIn(entries, config, isRunning, personOf(currentOperator(process.env)));
+  const operator = personOf(currentOperator(process.env));
+  const ownStops = Map.groupBy(ownStopsIn(entries, config, operator), ({ target }) => target.node);
+  const drained = leftDrainedIn(entries, config, isRunning, operator);
   const draining = drainsUnderWayIn(entries, config, isRunning);
   return [
     ...maintenanceObservations(maintenanceIn(entries, config), nowMs, currentFacts?.maintenance.keys()),
+    ...observationsOf('ownStops', ownStops, currentFacts?.ownStops),
     ...observationsOf('failedAttempts', attempts, currentFacts?.failedAttempts),
     ...observationsOf('failedReloads', failedReloadsIn(entries, config), currentFacts?.failedReloads),
     ...observationsOf('leftDrained', drained, currentFacts?.leftDrained),

@@ -133,7 +133,11 @@ export const applyServiceSettings = (
         }),
       };
     });
-    return withSecondaryChecks({ ...service, checks }, defaults);
+    const { onlyScratchFiles } = overrides;
+    return withSecondaryChecks(
+      { ...service, checks, ...(onlyScratchFiles !== undefined && { onlyScratchFiles }) },
+      defaults,
+    );
   });
   return { ...topology, services };
 };

@@ -237,6 +237,11 @@ export const configSchema = strict({
           'Time limit for a check of this service, which must be shorter than the interval. Default: poll.timeout.',
           { examples: ['800ms'] },
         ),
+        onlyScratchFiles: key(
+          z.boolean(),
+          'true: the private /tmp and the RuntimeDirectory= of this service hold nothing that must last, so a restart may erase them without a typed name. Default: the value in the topology, or that of the known software.',
+          { examples: [true] },
+        ),
       }),
     ),
     'Settings for individual services, by service name. These settings override the topology, poll and tls.',

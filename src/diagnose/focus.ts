@@ -10,7 +10,6 @@ import type { NodeName } from '../model/inventory.ts';
 import { instanceAt } from '../model/lookup.ts';
 import type { NodeUnits, UnitFacts } from '../model/observation.ts';
 import { startedUnits } from '../model/planned-change.ts';
-import { instancesWithUnits } from '../model/topology/shared-unit-names.ts';
 import { isFailing, unitIn } from '../model/unit-state.ts';
 import { nodesToDiagnose } from './clues/clues.ts';
 import { awaitsCorrection } from './clues/failed-attempts.ts';
@@ -58,10 +57,10 @@ const unitsToSample = (cluster: Cluster, node: string, snapshot: NodeUnits) => {
     }));
 };
 
-/** Whether the plan reopens a service that went down after the changes of its node were last read. */
+/** Whether the plan starts a unit that went down after the changes of its node were last read. */
 const undoesUnreadStop = (cluster: Cluster, { target: { node }, changes }: Plan): boolean =>
-  instancesWithUnits(cluster, node, startedUnits(changes)).some(
-    (instance) => (stoppedSinceMs(cluster, instance) ?? 0) > (cluster.facts.changes.get(node)?.atMs ?? 0),
+  startedUnits(changes).some(
+    (unit) => (stoppedSinceMs(cluster, { node, unit }) ?? 0) > (cluster.facts.changes.get(node)?.atMs ?? 0),
   );
 
 /** Whether earlier diagnostics have found a fault of the instance. */

@@ -11,6 +11,7 @@
 import { baseName, knownSoftware } from '../config/topology/known-software.ts';
 import { CLOUD_INIT_MAIN } from '../model/cloud-init.ts';
 import { isContainer } from '../model/containers.ts';
+import { OS_UNIT_NAMES } from '../model/os-units.ts';
 import { isSystemTarget } from '../model/propagation.ts';
 import { transitiveClosure } from '../model/topology/graph.ts';
 import { isUserUnit } from '../model/topology/service-units.ts';
@@ -28,25 +29,6 @@ import {
 } from '../model/unit-state.ts';
 import { QUADLET_FOLDER } from '../observe/follow-ups/script.ts';
 import type { FoundUnit } from './found-unit.ts';
-
-/**
- * The daemons and timer jobs of the operating system, without instance. Only the name distinguishes them from other
- * packages, and it must match in full: `apt-cacher-ng` and `cloud-sql-proxy` are services.
- */
-const OS_UNIT_NAMES = new Set(
-  `init user user-runtime-dir getty serial-getty console-getty container-getty emergency rescue rc-local nix-daemon
-  dbus dbus-broker dbus-daemon polkit ssh sshd cron crond anacron atd rsyslog syslog auditd nscd accounts-daemon
-  sssd-autofs sssd-ifp sssd-kcm sssd-nss sssd-pac sssd-pam sssd-ssh sssd-sudo
-  NetworkManager NetworkManager-dispatcher networking networkd-dispatcher ifup dhclient dhcpcd wpa_supplicant resolvconf
-  nftables iptables firewalld ufw avahi-daemon cups cups-browsed bluetooth ModemManager
-  rpcbind rpc-gssd rpc-statd rpc-statd-notify rpc-svcgssd nfs-blkmap nfs-idmapd nfs-mountd nfs-ganesha-lock
-  cloud-init-hotplugd cloud-init-main amazon-ssm-agent waagent qemu-guest-agent vmtoolsd open-vm-tools
-  google-guest-agent google-guest-agent-manager google-guest-compat-manager google-osconfig-agent google-oslogin-cache
-  smartd smartmontools mdadm mdadm-last-resort lvm2-lvmetad lvm2-lvmpolld multipathd iscsi iscsid iscsiuio udisks2
-  irqbalance tuned thermald acpid upower fwupd fwupd-refresh plymouth-start snapd snapd.snap-repair packagekit
-  unattended-upgrades apt-daily apt-daily-upgrade apt-listchanges apt-show-versions dpkg-db-backup man-db logrotate
-  fstrim e2scrub_all e2scrub_reap`.split(/\s+/u),
-);
 
 /** Recognises systemd's own units by their programs, as each release adds some. `systemd-exporter` is not one. */
 const isPartOfSystemd = ({ unit, type, program }: FoundUnit): boolean =>

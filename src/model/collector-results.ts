@@ -22,6 +22,7 @@ export const REPLACES_PREVIOUS: { readonly [Name in ResultName]: (result: NodeRe
   unitSettings: always,
   shutdown: always,
   unitContents: always,
+  unitFolders: always,
   // A failed query does not erase rights that are already known.
   rights: ({ by }) => by !== 'unknown',
   starts: always,
@@ -35,6 +36,7 @@ export const REPLACES_PREVIOUS: { readonly [Name in ResultName]: (result: NodeRe
   diagnostics: always,
   followUps: always,
   maintenance: always,
+  ownStops: always,
   failedAttempts: always,
   failedReloads: always,
   leftDrained: always,

@@ -77,6 +77,10 @@ export const maintenanceOnUnit = (
 ): Maintenance | undefined =>
   maintenanceOnNode(cluster, node).find((maintenance) => keepsUnitDown(cluster, maintenance, unit));
 
+/** Whether the unit is down because this operator has stopped it with plasmatop, even if that window is over. */
+export const isOwnStop = (cluster: FactsAtTime, node: NodeName, unit: UnitName): boolean =>
+  (cluster.facts.ownStops.get(node) ?? []).some((stop) => keepsUnitDown(cluster, stop, unit));
+
 /**
  * The maintenance that covers the subject. A fault of a group as a whole is never covered. `kind` is the kind of the
  * finding; by default, that of the subject's cause or warning.

@@ -51,8 +51,6 @@ export const changesSchema = z.object({
   atMs: z.number(),
   /** False if the journal could not be read. The list then lacks boots, reloads and sudo commands. */
   hasJournal: z.boolean(),
-  /** The ssh account's name on the node, as sudo logs it; absent if it could not be read. */
-  account: z.string().optional(),
   /** Oldest first. */
   changes: z.array(changeSchema),
   /** The services that were started or reloaded out of the ordinary, newest first. */

@@ -27,6 +27,7 @@ import { shutdownSchema } from './shutdown.ts';
 import { sshStateSchema } from './ssh-state.ts';
 import { limitsSchema, queuesSchema, trafficSchema, waitsSchema } from './traffic.ts';
 import { unitContentsSchema } from './unit-contents.ts';
+import { unitFoldersSchema } from './unit-folders.ts';
 import { programSchema, titleReadingSchema } from './unit-internals.ts';
 
 export type * from './probe-result.ts';
@@ -308,6 +309,8 @@ const unitSettingsSchema = z.object({
   commands: z.array(z.string()).optional(),
   /** A local file gives the unit `ExecStartPre=` or `ExecStartPost=`, and systemd never restarts it by itself. */
   hasSetupCommands: z.literal(true).optional(),
+  /** A local file gives the unit an `ExecStop=` or `ExecStopPost=` that may do more than end its program. */
+  hasTeardownCommands: z.literal(true).optional(),
   /** The unit's file is not from a package, and has no `Restart=`. */
   isLocalWithoutRestart: z.literal(true).optional(),
 });
@@ -364,6 +367,7 @@ export const nodeResultsSchema = z.object({
   /** Read when a reboot of the node is planned, and again before its command is sent. */
   shutdown: shutdownSchema,
   unitContents: unitContentsSchema,
+  unitFolders: unitFoldersSchema,
   /** Read when a reload or restart is planned, and again before its command is sent. */
   configTests: z.array(configTestResultSchema),
   rights: rightsSchema,
@@ -388,7 +392,8 @@ export const nodeResultsSchema = z.object({
   followUps: followUpsSchema,
   /** This answer comes from the audit file, not from the node. */
   maintenance: z.array(maintenanceSchema),
-  /** These four also come from the audit file. */
+  /** These five also come from the audit file. `ownStops` are the windows that this operator's stops have begun. */
+  ownStops: z.array(maintenanceSchema),
   failedAttempts: z.array(failedAttemptSchema),
   failedReloads: z.array(failedReloadSchema),
   leftDrained: z.array(leftDrainedSchema),

@@ -9,8 +9,10 @@ export const shutdownSchema = z.object({
   packageManagers: z.array(z.string()).optional(),
   /** The running units that a boot does not resume: oneshots, the jobs of timers, and transient units. */
   jobs: z.array(z.string()).optional(),
-  /** The folders in a tmpfs that seem to hold a service's files. */
+  /** The folders that seem to hold somebody's files, and are in memory or are emptied at the boot. */
   memoryFolders: z.array(z.string()).optional(),
+  /** The services that the topology lacks: those that run, and the enabled ones that somebody has stopped. */
+  unwatched: z.object({ running: z.array(z.string()), stopped: z.array(z.string()) }).optional(),
   /** The console itself runs on the node. */
   isConsoleHost: z.boolean(),
 });

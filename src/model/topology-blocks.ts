@@ -176,6 +176,8 @@ export const serviceKeys = (values: ValueSchemas) => {
     safeToRepeat: flag,
     /** Each instance can do the work of any other, and a restart loses no data. The default comes from `known/`. */
     interchangeable: flag,
+    /** The folders that systemd erases at a stop hold nothing that must last. The default comes from `known/`. */
+    onlyScratchFiles: flag,
     /**
      * The commands that take an instance out of its load balancer and put it back. They run on the node `on`, or else
      * on the instance's own. `{node}` and `{address}` stand for the instance's node.

@@ -2,6 +2,10 @@
 import * as z from 'zod';
 import type { Shape } from './schema.ts';
 
+const commandDigestSchema = z.array(z.array(z.string()));
+/** For each word of a command line: its digest, and that of the word without the node's own name or address. */
+export type CommandDigest = Shape<typeof commandDigestSchema>;
+
 const unitSchema = z.object({
   unit: z.string(),
   /** The InvocationID of the run that was read. */
@@ -16,6 +20,8 @@ const unitSchema = z.object({
   listensLocally: z.literal(true).optional(),
   /** The paths of the listening Unix sockets that are named after it. */
   sockets: z.array(z.string()),
+  /** Its commands and its `Environment=`; absent for a unit that is not compared with its peers by these. */
+  commands: z.array(commandDigestSchema).optional(),
 });
 /** All texts are sanitised. */
 export type UnitContents = Shape<typeof unitSchema>;

@@ -167,6 +167,10 @@ export const ranOutOfMemory = ({ result }: Result): boolean => result === 'oom-k
 /** Whether systemd ended the unit because its start or stop timed out, or its watchdog expired. */
 export const hasTimedOut = ({ result }: Result): boolean => result === 'timeout' || result === 'watchdog';
 
+/** Whether systemd killed the unit because it did not stop in time. Its start had succeeded. */
+export const hasStopTimedOut = ({ result, activeExitMs = 0, inactiveExitMs = 0 }: UnitFacts): boolean =>
+  result === 'timeout' && activeExitMs > inactiveExitMs;
+
 /** Whether the start failed before systemd executed the program. */
 export const failedBeforeProgram = ({ result }: Result): boolean => result === 'resources';
 

@@ -79,6 +79,22 @@ export const maintenanceIn = (
   return [...windows.values()];
 };
 
+/** Returns the window of the last stop of each target that `operator` has made, even if it has expired or was ended. */
+export const ownStopsIn = (
+  entries: readonly AuditEntry[],
+  { topology, inventory }: ClusterDescription,
+  operator: string,
+): readonly Maintenance[] => {
+  const stops = entries.filter(
+    (entry) =>
+      entry.verb === 'stop' &&
+      (entry.end === undefined || entry.end.exitCode === 0) &&
+      personOf(entry.user) === operator &&
+      isAboutMachineOf(entry, inventory),
+  );
+  return [...new Map(stops.map((entry) => [entry.target, windowOf(entry, topology)])).values()];
+};
+
 /**
  * Converts the unexpired windows to one observation for each node. The `previousNodes` nodes had windows before, and
  * get an observation even if they have none now.

@@ -26,13 +26,17 @@ const describeChanges = (changes: readonly AssessedChange[]): readonly string[] 
     return subject === undefined ? [] : `${subject}: ${group[0].reason}`;
   });
 
-/** Says why the changes count as safe, with each reason once. A single reason need not repeat the plan's title. */
-export const safeTexts = (plans: readonly Plan[]): readonly string[] => {
+/**
+ * Gives the evidence for a plain yes, with each reason once. A single reason need not repeat the plan's title. The
+ * sentences do not call a change safe, because a member may still fail a moment after the last reading.
+ */
+export const evidenceTexts = (plans: readonly Plan[]): readonly string[] => {
   const changes = plans.flatMap((plan) => plan.changes);
   const groups = groupsByReason(changes.filter(({ isSafe }) => isSafe));
   const coversAll = groups.length === 1 && changes.every(({ isSafe }) => isSafe);
   return groups.map(
-    (group) => `${coversAll ? 'This' : `The ${subjectOf(group)}`} is safe, because ${group[0].reason}.`,
+    (group) =>
+      `${coversAll ? 'This' : `The ${subjectOf(group)}`} needs no typed name, because ${group[0].reason}.`,
   );
 };
 

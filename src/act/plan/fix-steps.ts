@@ -19,8 +19,9 @@ import { heldByRetriedSteps } from './attempts.ts';
 import { isStepFor, outageCauses, outageUnitsOn } from './fix-scope.ts';
 import { hazardsOf } from './hazards.ts';
 import { oneShotHazards, oneShotRuns, oneShotSafety } from './one-shots.ts';
-import { anonymousStopWarnings, startHazards } from './start-hazards.ts';
+import { startHazards } from './start-hazards.ts';
 import { actionsFor, plannedSteps, runGuard } from './steps.ts';
+import { undoneStops, undoneStopText } from './undone-stops.ts';
 
 /** Returns the repair steps that have an action to run. Last resorts are only guesses, and are left out. */
 const fixCandidateSteps = (cluster: Cluster): readonly NextStep[] =>
@@ -32,7 +33,8 @@ export const recommendedActions = (cluster: Cluster): readonly ActionRequest[] =
 
 /**
  * Returns the bring-up of the units on a node that are down because of `causes`. It omits the `excludedUnits`, the
- * one-shot units that are not safe to run, and all units that require one of those or a step that keeps failing.
+ * one-shot units that are not safe to run, the units that were stopped on purpose, and all units that require one of
+ * those or a step that keeps failing.
  */
 export const limitedBringUp = (
   cluster: Cluster,
@@ -44,9 +46,10 @@ export const limitedBringUp = (
   const { changeSet, affected } = runGuard(cluster, bringUp);
   // A node in rescue mode comes back only as a whole.
   if (affected.units.length > 0) return bringUp;
-  const unsafeUnits = changedUnits(
-    oneShotRuns(changeSet).filter((run) => !oneShotSafety(changeSet, run).isSafe),
-  );
+  const unsafeUnits = changedUnits([
+    ...oneShotRuns(changeSet).filter((run) => !oneShotSafety(changeSet, run).isSafe),
+    ...undoneStops(cluster, changeSet.changes),
+  ]);
   const omittedUnits = [...excludedUnits, ...unsafeUnits, ...heldByRetriedSteps(cluster, node)].flatMap(
     (unit) => [unit, ...requiredBy(changeSet.topology, unit)],
   );
@@ -67,12 +70,7 @@ const withoutRerunOfSteps = (cluster: Cluster, action: ActionRequest): ActionReq
 export const hasUnsafeStart = (cluster: Cluster, action: ActionRequest): boolean => {
   if (action.verb === 'bring-up') return false;
   const { changeSet } = runGuard(cluster, withoutRerunOfSteps(cluster, action));
-  return (
-    oneShotHazards(changeSet).length +
-      startHazards(changeSet).length +
-      anonymousStopWarnings(cluster, changeSet.changes).length >
-    0
-  );
+  return oneShotHazards(changeSet).length + startHazards(changeSet).length > 0;
 };
 
 /** Yields the recommended actions for the `causes` of the outage, in order. A bring-up is not limited to them yet. */
@@ -100,7 +98,7 @@ export const whyUnproved = (
 ): string | undefined =>
   undoesMaintenance(cluster, plan.changes)
     ? 'it would start a unit that is down for maintenance'
-    : (plan.hazards?.[0] ?? anonymousStopWarnings(cluster, plan.changes)[0]);
+    : (plan.hazards?.[0] ?? undoneStops(cluster, plan.changes).map(undoneStopText)[0]);
 
 /** `whyUnproved` for an action that has no plan yet. */
 export const whyUnprovedNow = (cluster: Cluster, action: ActionRequest): string | undefined => {

@@ -20,7 +20,7 @@ import {
   type PlannedChange,
   startedUnits,
 } from '../../model/planned-change.ts';
-import { serviceByUnit } from '../../model/topology/graph.ts';
+import { ownerOfUnit, serviceByUnit } from '../../model/topology/graph.ts';
 import { peerPortOf, replicatesAsynchronously } from '../../model/topology/replication.ts';
 import { hasUnit } from '../../model/topology/service-units.ts';
 import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
@@ -31,6 +31,7 @@ import { changedInstances } from './changed-instances.ts';
 import type { ChangeSet } from './changes.ts';
 import { managedHazards } from './cluster-manager-hazards.ts';
 import { drainsOf, undrainHazards, vanishedDrainHazards } from './drains.ts';
+import { endedRuns, erasedFileHazards } from './erased-files.ts';
 import { createDownPredicate } from './forecast.ts';
 import { oneShotHazards } from './one-shots.ts';
 import { shutdownHazards } from './shutdown.ts';
@@ -256,6 +257,14 @@ const lostInRebootHazards = ({ changes }: ChangeSet): readonly string[] =>
       : [],
   );
 
+/** Warns of each running unit whose stop runs an administrator's command, which may discard what the run has left. */
+const teardownHazards = ({ cluster, topology, settings, changes }: ChangeSet): readonly string[] =>
+  endedRuns(cluster, changes).flatMap(({ unit, node }) =>
+    settings?.get(unit)?.hasTeardownCommands && !ownerOfUnit(topology, unit)?.safeToRepeat
+      ? `${unitLabel(unit)} on ${node} stops with commands of its own: if they do no harm, set "safeToRepeat: true" for it in the topology`
+      : [],
+  );
+
 const nodeDownHazards = ({ cluster, changes }: ChangeSet): readonly string[] =>
   changes.flatMap(({ kind, node }) => (kind === 'node-down' ? shutdownHazards(cluster, node) : []));
 
@@ -273,6 +282,8 @@ const HAZARD_FINDERS: readonly ((input: HazardInput) => readonly string[])[] = [
   managedHazards,
   (input) => sideEffectsOf(input).hazards,
   contentHazards,
+  erasedFileHazards,
+  teardownHazards,
   probableGroupHazards,
   groupCheckHazards,
   changedFileHazards,

@@ -24,6 +24,7 @@ import type { UnitTraffic } from '../../model/traffic.ts';
 import { isUp } from '../../model/unit-state.ts';
 import { type PoolMembership, poolMemberships, unreadBalancer } from './balancers.ts';
 import { isRecordedAsDrained } from './drains.ts';
+import { peersWithSameCommands } from './same-work.ts';
 
 /** An instance that would be interrupted, and the other instances of its service that keep running. */
 export type Takeover = {
@@ -157,9 +158,17 @@ const equivalenceSafety = (takeover: Takeover, peer: InstanceState, remains: str
     : safe(`${remains}, and it listens on no port`);
 };
 
+/** Whether something is wrong with the instance that its checks do not show, such as new errors in its log. */
+const hasAnomaly = ({ findings }: Cluster, instance: InstanceState): boolean =>
+  findings.some(
+    (finding) =>
+      [finding.role, detectorOf(finding).role].includes('anomaly') &&
+      hasSubject(finding, instanceSubject(instance)),
+  );
+
 /** Decides whether another instance serves meanwhile: a healthy one, or one that an earlier rollout step repairs. */
 export const peerSafety = (takeover: Takeover): Safety => {
-  const { cluster, instance, repairedBefore } = takeover;
+  const { cluster, service, instance, repairedBefore } = takeover;
   const isInMaintenance = (one: InstanceState): boolean =>
     maintenanceFor(cluster, instanceSubject(one)) !== undefined;
   // A peer in maintenance may be drained, or go down at any moment.
@@ -168,7 +177,14 @@ export const peerSafety = (takeover: Takeover): Safety => {
     .filter((peer) => !withLocalProxies(cluster, peer).some((front) => isRecordedAsDrained(cluster, front)));
   const working = [...available.filter(canTakeOver), ...available.filter(({ id }) => repairedBefore.has(id))];
   if (working.length === 0) return unproved('no other instance is known to be healthy and in service');
-  const peers = working.filter((peer) => servesTheSame(takeover, peer));
+  const calm = working.filter((peer) => repairedBefore.has(peer.id) || !hasAnomaly(cluster, peer));
+  if (calm.length === 0) return unproved('each other instance has an anomaly, and may not do its work');
+  const alike = peersWithSameCommands(cluster, service, instance, calm);
+  if (alike.length === 0)
+    return unproved(
+      `the other instances have other command lines. If they do the same work, set "interchangeable: true" for ${service.name} in the topology`,
+    );
+  const peers = alike.filter((peer) => servesTheSame(takeover, peer));
   const [firstPeer] = peers;
   if (firstPeer === undefined) return unproved('no other instance is known to serve the same requests');
   const obstacle = balancerObstacle({ ...takeover, peers });

@@ -59,8 +59,8 @@ import { hazardsOf } from './hazards.ts';
 import { highestOfRisks, residualRisk } from './risk.ts';
 import { assessChanges } from './safety.ts';
 import { sideEffectsOf } from './side-effects.ts';
-import { anonymousStopWarnings } from './start-hazards.ts';
 import { killedStops } from './stuck-stops.ts';
+import { stopAuthorEffects } from './undone-stops.ts';
 
 export type PlanInput = ActionRequest & {
   readonly cluster: Cluster;
@@ -231,11 +231,7 @@ export const guardedAction = (request: PlanInput) => {
   const changeSet = changeSetOf(context, affectedByTopology);
   const affected = withUnitsToVerify(context, affectedByTopology, changeSet);
   const { effects: systemdEffects, refusals: systemdRefusals } = sideEffectsOf(changeSet);
-  const effects = [
-    ...systemdEffects,
-    ...uncheckedServerEffects(changeSet),
-    ...anonymousStopWarnings(cluster, changeSet.changes),
-  ];
+  const effects = [...systemdEffects, ...uncheckedServerEffects(changeSet), ...stopAuthorEffects(changeSet)];
   const allUnits = touchedUnits(affected);
   const startingUnits = spec.needsHealth ? allUnits : [];
   const privileges = privilegesFor(request, context, affected.units);

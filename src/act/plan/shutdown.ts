@@ -50,11 +50,12 @@ const consoleHazards = (cluster: Cluster, node: NodeName): readonly string[] => 
 const workHazards = (cluster: Cluster, node: NodeName): readonly string[] => {
   const facts = cluster.facts.shutdown.get(node);
   if (facts === undefined) return [`${node} has not been checked for running work yet`];
-  const { inhibitors, packageManagers, jobs, memoryFolders = [] } = facts;
+  const { inhibitors, packageManagers, jobs, memoryFolders = [], unwatched } = facts;
   const unreadSubjects = [
     ...(inhibitors ? [] : ['shutdown inhibitors']),
     ...(packageManagers ? [] : ['package locks']),
     ...(jobs ? [] : ['running jobs']),
+    ...(unwatched ? [] : ['other services']),
   ];
   return [
     ...(packageManagers ?? []).map(
@@ -64,7 +65,13 @@ const workHazards = (cluster: Cluster, node: NodeName): readonly string[] => {
       ({ who, why }) => `"${who}" inhibits the shutdown of ${node}${why && ` (${why})`}`,
     ),
     ...(jobs ?? []).map((unit) => `the job ${unitLabel(unit)} is running on ${node}, and would be killed`),
-    ...memoryFolders.map((path) => `the files in ${path} on ${node} are only in memory, and would be erased`),
+    ...memoryFolders.map((path) => `the files in ${path} on ${node} do not outlast a reboot`),
+    ...(unwatched?.running ?? [])
+      .filter((unit) => !jobs?.includes(unit))
+      .map((unit) => `${unitLabel(unit)} runs on ${node} and is not watched, so its purpose is not known`),
+    ...(unwatched?.stopped ?? []).map(
+      (unit) => `${unitLabel(unit)} on ${node} was stopped, and the boot would start it`,
+    ),
     ...(unreadSubjects.length === 0 ? [] : [unreadHazard(`the ${sentenceList(unreadSubjects)} of ${node}`)]),
   ];
 };

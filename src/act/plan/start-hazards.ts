@@ -1,82 +1,22 @@
 /** Finds the starts of services that do more than restore the state before a failure. Pure. */
 
-import { stoppedBy, stoppedSinceMs } from '../../diagnose/steps/manual-stop.ts';
-import { startSafety } from '../../diagnose/steps/promotion.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
-import { instanceSubject } from '../../model/finding.ts';
 import { membersOf } from '../../model/lookup.ts';
-import { maintenanceFor } from '../../model/maintenance-windows.ts';
 import type { UnitSettings } from '../../model/observation.ts';
-import {
-  changesOfKind,
-  type PlannedChange,
-  startedUnits,
-  type UnitChange,
-} from '../../model/planned-change.ts';
+import { changesOfKind, startedUnits, type UnitChange } from '../../model/planned-change.ts';
 import { portsOf, serviceByName, serviceByUnit } from '../../model/topology/graph.ts';
 import { isDatabase } from '../../model/topology/replication.ts';
 import { hasUnit } from '../../model/topology/service-units.ts';
 import type { Service } from '../../model/topology.ts';
-import { isInactive, isUp, unitIn } from '../../model/unit-state.ts';
+import { isUp, unitIn } from '../../model/unit-state.ts';
 import { changedInstances } from './changed-instances.ts';
 import type { ChangeSet } from './changes.ts';
 import { isOneShotUnit } from './one-shots.ts';
+import { undoneStopHazards } from './undone-stops.ts';
 
 const hasPrimaryElsewhere = (cluster: Cluster, { service, node }: InstanceState): boolean =>
   membersOf(cluster, service).some((one) => one.node !== node && one.memberRole === 'leader');
-
-/** A database does not shut down by itself, even if no log says who stopped it. A group with elections has its own rules. */
-const isStoppedDatabase = (cluster: Cluster, instance: InstanceState): boolean => {
-  const service = serviceByName(cluster.topology, instance.service);
-  return (
-    isDatabase(service) &&
-    service?.quorum === undefined &&
-    isInactive(instance.unit) &&
-    instance.stoppedWith === undefined &&
-    stoppedSinceMs(cluster, instance) !== undefined &&
-    !hasPrimaryElsewhere(cluster, instance)
-  );
-};
-
-/** Describes the clean shutdown of a database for which sudo's log names nobody, as after a stop in root's shell. */
-const anonymousStopText = (cluster: Cluster, instance: InstanceState): string | undefined =>
-  // The console's own stop begins a maintenance, which the confirmation shows, and the fix respects.
-  maintenanceFor(cluster, instanceSubject(instance)) === undefined &&
-  stoppedBy(cluster, instance) === undefined &&
-  isStoppedDatabase(cluster, instance) &&
-  startSafety(cluster, instance).isSafe
-    ? `${instance.service} on ${instance.node} was shut down cleanly, so somebody may be working on its data`
-    : undefined;
-
-/** Whether sudo's log was read after the instance went down, so that it would show a colleague's stop. */
-const isStopLogRead = (cluster: Cluster, instance: InstanceState): boolean => {
-  const reading = cluster.facts.changes.get(instance.node);
-  return reading?.hasJournal === true && reading.atMs >= (stoppedSinceMs(cluster, instance) ?? Infinity);
-};
-
-/** Returns a warning for each such database that the changes start. The fix leaves these starts to the operator. */
-export const anonymousStopWarnings = (
-  cluster: Cluster,
-  changes: readonly PlannedChange[],
-): readonly string[] =>
-  changesOfKind(changes, 'start', 'restart')
-    .flatMap((change) => changedInstances(cluster, [change]))
-    .flatMap((instance) => (isStopLogRead(cluster, instance) && anonymousStopText(cluster, instance)) || []);
-
-/**
- * Warns of a start that lets clients in while a colleague may rely on their absence. The operator may undo a stop of
- * the own account, and `startSafety` still decides whether a peer has taken over.
- */
-const manualStopHazard = (cluster: Cluster, instance: InstanceState): string | undefined => {
-  const account = stoppedBy(cluster, instance);
-  if (account === undefined)
-    return isStopLogRead(cluster, instance) ? undefined : anonymousStopText(cluster, instance);
-  const isOwnAccount = account === cluster.facts.changes.get(instance.node)?.account;
-  return isOwnAccount || maintenanceFor(cluster, instanceSubject(instance)) !== undefined
-    ? undefined
-    : `${account} stopped ${instance.service} on ${instance.node} with sudo, and may need it to stay down`;
-};
 
 /** A unit writes such files itself at each attempt to start, as MariaDB does with its recovered position. */
 const RUNTIME_FILE = /^(?:\/var)?\/run\//u;
@@ -133,8 +73,9 @@ export const unknownCommandRuns = (input: ChangeSet): readonly (UnitChange & { r
 export const startHazards = (input: ChangeSet): readonly string[] => {
   const { cluster, changes } = input;
   return [
-    ...changedInstances(cluster, changes, startedUnits).flatMap((instance) =>
-      [manualStopHazard, untriedFileHazard].flatMap((find) => find(cluster, instance) ?? []),
+    ...undoneStopHazards(input),
+    ...changedInstances(cluster, changes, startedUnits).flatMap(
+      (instance) => untriedFileHazard(cluster, instance) ?? [],
     ),
     ...unknownCommandRuns(input).map(({ hazard }) => hazard),
   ];

@@ -92,6 +92,8 @@ const knownSchema = strict({
   toleratesRestart: z.boolean().exactOptional(),
   /** Has the same meaning as in a topology. */
   interchangeable: z.boolean().exactOptional(),
+  /** Has the same meaning as in a topology. */
+  onlyScratchFiles: z.boolean().exactOptional(),
   quorum: quorum.exactOptional(),
   /** Has the same meaning as in a topology. It does not apply to the installations that match `votesIf`. */
   replication: z.enum(['async', 'sync']).exactOptional(),
@@ -300,6 +302,7 @@ export const knownSoftware = (unit: string, program = ''): KnownSoftware | undef
 /** The fields that a service inherits from its software, and that its actions and inspections need. */
 export const inheritedTraitsOf = (software: KnownSoftware | undefined): Partial<Service> => ({
   ...(software?.interchangeable && { interchangeable: true }),
+  ...(software?.onlyScratchFiles && { onlyScratchFiles: true }),
   ...(software?.configuration && { proxySyntax: software.configuration }),
   ...(software?.replication === 'async' && { supportsReplicas: true }),
   ...(software?.configTest && { configTest: software.configTest }),

@@ -36,6 +36,7 @@ capabilities:
   - { id: volumes, title: New volumes }
   - { id: pods, title: Pods }
 
+# Each service keeps what must last in its data folder or in its backend, and so has `onlyScratchFiles`.
 services:
   - name: chainfire
     title: Chainfire
@@ -44,6 +45,7 @@ services:
     purpose: Distributed configuration store, service discovery
     critical: { value: true, reason: all other services depend on this }
     unit: chainfire.service
+    onlyScratchFiles: true
     type: notify
     after: [network-online.target]
     # The box lists no Wants; the unit excerpt has this one.
@@ -117,6 +119,7 @@ services:
     purpose: Time-series database for metrics and events
     critical: { value: true, reason: IAM and monitoring depend on this }
     unit: flaredb.service
+    onlyScratchFiles: true
     type: notify
     # Only the first-boot picture has the After= on the join; FlareDB's box and its unit excerpt lack it. After= only
     # orders: FlareDB waits while the join runs, and starts all the same once an attempt of the join has failed.
@@ -181,6 +184,7 @@ services:
     purpose: Authentication and authorization for all APIs
     critical: { value: true, reason: API access requires IAM tokens }
     unit: iam.service
+    onlyScratchFiles: true
     type: simple
     # Only the first-boot picture has the After= on the join; IAM's box lacks it. IAM does not require the join.
     after: [flaredb.service, flaredb-cluster-join.service]
@@ -219,6 +223,7 @@ services:
     level: 3
     purpose: VM lifecycle management and orchestration
     unit: plasmavmc.service
+    onlyScratchFiles: true
     type: notify
     after: [chainfire.service, iam.service]
     wants: [chainfire.service, iam.service]
@@ -250,6 +255,7 @@ services:
     level: 3
     purpose: Virtual networking, VXLAN overlay management
     unit: novanet.service
+    onlyScratchFiles: true
     type: notify
     after: [chainfire.service, iam.service]
     wants: [chainfire.service]
@@ -282,6 +288,7 @@ services:
     level: 3
     purpose: DNS resolution for VMs and services
     unit: flashdns.service
+    onlyScratchFiles: true
     type: forking
     after: [chainfire.service]
     wants: [chainfire.service]
@@ -320,6 +327,7 @@ services:
     level: 3
     purpose: Load balancing and traffic distribution
     unit: fiberlb.service
+    onlyScratchFiles: true
     type: notify
     after: [chainfire.service, iam.service]
     wants: [chainfire.service]
@@ -355,6 +363,7 @@ services:
     level: 3
     purpose: Block storage for VMs and containers
     unit: lightningstor.service
+    onlyScratchFiles: true
     type: notify
     after: [chainfire.service, flaredb.service]
     wants: [chainfire.service]
@@ -391,6 +400,7 @@ services:
     level: 3
     purpose: Kubernetes node agent for container orchestration
     unit: k8shost.service
+    onlyScratchFiles: true
     type: notify
     after: [chainfire.service, plasmavmc.service, novanet.service]
     wants: [chainfire.service, novanet.service]

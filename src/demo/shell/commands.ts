@@ -272,7 +272,10 @@ const COMMANDS: ReadonlyMap<string, Command> = new Map<string, Command>([
   ['timeout', (shell, args) => runCommand(shell, args.slice(3))],
   ['pgrep', () => done('', 1)],
   // The simulation has no addresses, mounts or resolver, so these commands print nothing.
-  ...['ip', 'printenv', 'getent', 'bash', 'findmnt'].map((name): [string, Command] => [name, () => done('')]),
+  ...['ip', 'printenv', 'getent', 'bash', 'findmnt', 'systemd-tmpfiles'].map((name): [string, Command] => [
+    name,
+    () => done(''),
+  ]),
   ['stat', (_, args) => done(args.includes('/proc/locks') ? '/proc/locks,22,4026532020\n' : '')],
   ['ps', ps],
   ['date', date],

@@ -28,8 +28,8 @@ export const find = (shell: Shell, args: readonly string[]): Reply => {
   const valueAfter = (option: string): string => args[args.indexOf(option) + 1] ?? '';
   // No search is needed, because the simulated systemd reports changed unit files itself.
   if (args.includes('-cnewer')) return done('');
-  // The simulated /dev/shm has no folders.
-  if (args[0] === `${SHM_FOLDER}/` && valueAfter('-type') === 'd') return done('');
+  // The simulated /dev/shm has no folders, and /tmp is empty.
+  if (args[0] === '/tmp/' || (args[0] === `${SHM_FOLDER}/` && valueAfter('-type') === 'd')) return done('');
   if (args.includes('-ctime')) {
     const files = [...shell.manager.written];
     return done(files.map(([path, atMs]) => `${(shell.wallMs(atMs) / 1000).toFixed(9)} ${path}\n`).join(''));

@@ -55,7 +55,7 @@ export type InactiveReason =
   | { readonly kind: 'never' };
 
 /** Two units that began to stop within this time of each other were stopped together. */
-const JOINT_STOP_MS = 2000;
+export const JOINT_STOP_MS = 2000;
 
 /** When the unit's current run began; 0 when systemd did not report it. */
 const currentRunStartMs = (unit: UnitFacts): number => unit.activeEnterMs ?? unit.inactiveExitMs ?? 0;

@@ -1,46 +1,120 @@
-/** Finds out whether a person has stopped a service in order to keep its clients out, as for a migration. Pure. */
+/**
+ * Decides whether a unit is down because somebody wants it to be. A clean stop counts as such a decision, whoever made
+ * it, because a stop from a root shell has no author, and a shared account does not name a person. Pure.
+ */
 
 import { localTimeAt } from '../../facts/node-clock.ts';
 import { namesUnit } from '../../logs/sudo-commands.ts';
-import type { Cluster, InstanceState } from '../../model/cluster.ts';
-import { membersOf } from '../../model/lookup.ts';
-import { isSystemOrJob, serviceByName } from '../../model/topology/graph.ts';
-import { isDatabase } from '../../model/topology/replication.ts';
-import { isDownForGood, isUp } from '../../model/unit-state.ts';
+import type { Cluster } from '../../model/cluster.ts';
+import { DOCKER_UNITS, isContainer } from '../../model/containers.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import { instanceAt, unitOn } from '../../model/lookup.ts';
+import type { UnitFacts } from '../../model/observation.ts';
+import { requirementsOf } from '../../model/topology/graph.ts';
+import { serviceAt, topologyAt } from '../../model/topology/shared-unit-names.ts';
+import type { UnitName } from '../../model/topology.ts';
+import {
+  awaitsActivation,
+  exitedAtOnce,
+  exitedOnSignal,
+  hasStopTimedOut,
+  isDownForGood,
+  isInactive,
+  isRunnableJob,
+  isUp,
+} from '../../model/unit-state.ts';
+import { JOINT_STOP_MS } from '../health/unit-verdict.ts';
 
 /** How long before a unit began to stop its command may have been logged, and how much the clocks may differ, ms. */
 const COMMAND_LEAD_MS = 15_000;
 
-/**
- * Returns when the instance went down, by our clock, ms, if its start would let clients in again: it is a database, or
- * no instance of its service runs. Undefined otherwise.
- */
-export const stoppedSinceMs = (
-  cluster: Cluster,
-  { service, node, unit }: InstanceState,
-): number | undefined => {
-  if (unit === undefined || !isDownForGood(unit) || !unit.activeExitMs) return undefined;
-  // A later start has failed, so somebody wants the unit to run again.
-  if ((unit.inactiveExitMs ?? 0) > unit.activeExitMs) return undefined;
-  const definition = serviceByName(cluster.topology, service);
-  if (definition === undefined || isSystemOrJob(definition)) return undefined;
-  const isClosed = isDatabase(definition) || !membersOf(cluster, service).some((one) => isUp(one.unit));
-  return isClosed ? localTimeAt(cluster.facts.clocks.get(node) ?? [], unit.activeExitMs) : undefined;
+/** A unit of a service on a node. */
+type UnitOnNode = { readonly node: NodeName; readonly unit: UnitName };
+
+/** Returns the facts of a service's unit that has run and is down, unless somebody has tried to start it since. */
+const endedUnit = (cluster: Cluster, { node, unit: name }: UnitOnNode): UnitFacts | undefined => {
+  const service = serviceAt(cluster, node, name);
+  const unit = unitOn(cluster, node, name);
+  if (service === undefined || unit === undefined || service.job || isRunnableJob(unit)) return undefined;
+  if (!unit.activeExitMs || (unit.inactiveExitMs ?? 0) > unit.activeExitMs) return undefined;
+  // It is normal for a unit with a socket to end when it is idle.
+  const isMissed =
+    awaitsActivation(unit) && instanceAt(cluster, { service: service.name, node })?.verdict === 'down';
+  return isDownForGood(unit) || isMissed ? unit : undefined;
 };
 
-const stops = (command: string, { service, unit }: InstanceState): boolean => {
+/** Returns when such a unit went down, by our clock, ms. */
+export const stoppedSinceMs = (cluster: Cluster, subject: UnitOnNode): number | undefined => {
+  const stoppedMs = endedUnit(cluster, subject)?.activeExitMs;
+  return stoppedMs && localTimeAt(cluster.facts.clocks.get(subject.node) ?? [], stoppedMs);
+};
+
+const stops = (command: string, names: readonly UnitName[]): boolean => {
   const words = command.split(' ');
-  const names = [unit?.unit ?? '', `${service}.service`];
   const isStop = words.includes('stop') || (words.includes('disable') && words.includes('--now'));
   return isStop && words.some((word) => namesUnit(word, names) || namesUnit(`${word}.service`, names));
 };
 
-/** Returns the account that has closed the service with sudo; undefined if the node's log shows none. */
-export const stoppedBy = (cluster: Cluster, instance: InstanceState): string | undefined => {
-  const sinceMs = stoppedSinceMs(cluster, instance);
+/** Returns the account that has stopped the unit with sudo; undefined if the node's log shows none. */
+export const stoppedBy = (cluster: Cluster, subject: UnitOnNode): string | undefined => {
+  const sinceMs = stoppedSinceMs(cluster, subject);
   if (sinceMs === undefined) return undefined;
+  const names = [subject.unit, `${serviceAt(cluster, subject.node, subject.unit)?.name}.service`];
   return cluster.facts.changes
-    .get(instance.node)
+    .get(subject.node)
     ?.changes.filter((change) => change.kind === 'sudo')
-    .findLast(({ atMs, command }) => atMs > sinceMs - COMMAND_LEAD_MS && stops(command, instance))?.who;
+    .findLast(({ atMs, command }) => atMs > sinceMs - COMMAND_LEAD_MS && stops(command, names))?.who;
+};
+
+/**
+ * Returns when the series of stops ended that began with the unit's, on the node's clock. systemd stops a dependency
+ * only after all its dependants, and the slowest of them may take long.
+ */
+const endOfStopsMs = (unit: UnitFacts, units: readonly UnitFacts[]): number => {
+  const beganMs = unit.activeExitMs ?? 0;
+  return units
+    .filter(({ activeExitMs = 0 }) => activeExitMs >= beganMs - JOINT_STOP_MS)
+    .toSorted((one, other) => (one.activeExitMs ?? 0) - (other.activeExitMs ?? 0))
+    .reduce((endMs, other) => {
+      // A unit that is still down may have ended again with each later attempt to start it.
+      const hasEndedOnce = (other.inactiveExitMs ?? 0) <= (other.activeExitMs ?? 0) || isUp(other);
+      const isInSeries = (other.activeExitMs ?? 0) <= endMs + JOINT_STOP_MS && hasEndedOnce;
+      return isInSeries ? Math.max(endMs, other.inactiveEnterMs ?? 0) : endMs;
+    }, beganMs);
+};
+
+/** Returns the watched units without which systemd or Docker does not keep the unit running. */
+const requiredUnits = (cluster: Cluster, { node, unit }: UnitOnNode): readonly UnitFacts[] => {
+  const { requires = [], bindsTo = [] } =
+    cluster.facts.relations.get(node)?.find((relations) => relations.unit === unit) ?? {};
+  const names = isContainer(unit)
+    ? DOCKER_UNITS
+    : [...requirementsOf(topologyAt(cluster, node), unit), ...requires, ...bindsTo];
+  return names.flatMap((name) => unitOn(cluster, node, name) ?? []);
+};
+
+/** Whether the unit went down while a unit that it requires was down, or was going down. */
+const wentDownWithDependency = (cluster: Cluster, subject: UnitOnNode, unit: UnitFacts): boolean => {
+  const endMs = endOfStopsMs(unit, cluster.facts.units.get(subject.node)?.units ?? []);
+  return requiredUnits(cluster, subject).some((required) => {
+    const { activeExitMs: downMs, activeEnterMs: upMs = 0 } = required;
+    if (!downMs || downMs > endMs + JOINT_STOP_MS) return false;
+    return upMs <= downMs || upMs >= (unit.activeExitMs ?? 0);
+  });
+};
+
+const hasEndedCleanly = (unit: UnitFacts): boolean =>
+  isInactive(unit) ? !exitedAtOnce(unit) : exitedOnSignal('SIGTERM', unit) || hasStopTimedOut(unit);
+
+/**
+ * Whether the unit's start would undo somebody's decision. A program may fail while it is being stopped, which only
+ * sudo's log reveals.
+ */
+export const isStoppedOnPurpose = (cluster: Cluster, subject: UnitOnNode): boolean => {
+  const unit = endedUnit(cluster, subject);
+  if (unit === undefined) return false;
+  return (
+    stoppedBy(cluster, subject) !== undefined ||
+    (hasEndedCleanly(unit) && !wentDownWithDependency(cluster, subject, unit))
+  );
 };

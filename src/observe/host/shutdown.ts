@@ -1,6 +1,6 @@
 /**
  * Collects what a shutdown of a node would interrupt: inhibitor locks, package managers, running jobs, files in
- * memory, and the console itself. No rights are needed.
+ * memory, services that are not watched, and the console itself. No rights are needed.
  */
 import { readFileSync, statSync } from 'node:fs';
 import { pause } from '../../lib/pause.ts';
@@ -13,11 +13,12 @@ import { type CollectorRun, defineCollector } from '../collect/collector.ts';
 import type { Lines } from '../collect/parts.ts';
 import type { NodeShell } from '../collect/shell.ts';
 import { flag, raw, showUnits } from '../systemd/properties.ts';
+import { ERASED_AT_BOOT_PARTS, readErasedFolders } from './erased-at-boot.ts';
+import { type ListedUnits, readUnwatchedServices } from './unwatched-services.ts';
 
 /** A node with more running units than this counts as not read. */
 const MAX_UNITS = 1000;
 const MAX_INHIBITORS = 20;
-const MAX_FOLDERS = 20;
 const TEXT_CHARS = 80;
 /** Many timers start jobs of a few seconds, which should not stop a rollout. New work gets this long to end, ms. */
 const SHORT_WORK_MS = 10_000;
@@ -45,11 +46,7 @@ export const SHUTDOWN_PARTS = {
   inhibitors: [withKillTimeout(4, 'busctl', '--auto-start=no', 'call', ...LOGIND, 'ListInhibitors')],
   files: [['stat', '-L', '-c', '%n,%d,%i', LOCKS, PID_NAMESPACE, ...Object.values(PACKAGE_LOCKS).flat()]],
   locks: [['cat', LOCKS]],
-  memory: [
-    // A folder in a tmpfs has 40 bytes and 20 for each entry, which shows even if the account may not open it.
-    'find /dev/shm/ -mindepth 1 -maxdepth 1 -type d -size +40c'.split(' '),
-    withKillTimeout(2, 'df', '--output=used,target', '-k', '-t', 'tmpfs'),
-  ],
+  ...ERASED_AT_BOOT_PARTS,
   units: [['systemctl', 'list-units', '--all', '--full', '--plain', '--no-legend', '--no-pager']],
 };
 
@@ -105,37 +102,17 @@ const packageManagersIn = (lines: Lines, files: ReadonlyMap<string, FileId>): re
   );
 };
 
-/** A smaller tmpfs usually holds secrets or metadata, which are written at every start. */
-const MIN_USED_KIB = 1024;
-/** Nobody expects the files in these places to last. */
-const TEMPORARY_MOUNT = /^\/(?:$|(?:dev|run|sys|var\/log)(?:\/|$))/u;
-/** A name with a process ID, as in `qb-712-730-9-x1YzAb`, is of no use to a later process. */
-const TEMPORARY_NAME = /cache|tmp|\btemp\b|-\d{3,7}-\d{3}/iu;
-
-/**
- * Parses the part `memory`. Files directly in /dev/shm do not count, because shm_open(3) creates the segments of
- * shared memory there. It cannot create folders.
- */
-export const memoryFoldersIn = (lines: Lines): readonly string[] =>
-  lines
-    .flatMap((line) => {
-      if (line.startsWith('/dev/shm/')) return line;
-      const [, usedKib, mount = ''] = /^ *(\d+) (\/.*)/u.exec(line) ?? [];
-      return Number(usedKib) >= MIN_USED_KIB && !TEMPORARY_MOUNT.test(mount) ? mount : [];
-    })
-    .filter((path) => !TEMPORARY_NAME.test(path))
-    .toSorted()
-    .slice(0, MAX_FOLDERS)
-    .map((path) => sanitiseMessage(path, TEXT_CHARS));
-
-const UNIT_ROW = /^[●* ]{0,2}([\w:.@\\-]{1,255}\.(?:service|scope)) +\S+ +\S+ +(\S+)/u;
+const UNIT_ROW = /^[●* ]{0,2}([\w:.@\\-]{1,255}\.(?:service|scope)) +(\S+) +\S+ +(\S+)/u;
 const WITHOUT_PROCESSES = /^(?:dead|failed|exited|auto-restart)/u;
 
-/** Returns the services and scopes that have processes; undefined if systemd has listed none at all. */
-const runningUnitsIn = (lines: Lines): readonly string[] | undefined => {
+/** Parses the list of services and scopes; undefined if systemd has listed none at all. */
+const listedUnitsIn = (lines: Lines): ListedUnits | undefined => {
   const rows = lines.map((line) => UNIT_ROW.exec(line)).filter((row) => row !== null);
   if (rows.length === 0) return undefined;
-  return rows.flatMap(([, unit = '', sub = '']) => (WITHOUT_PROCESSES.test(sub) ? [] : unit));
+  return {
+    running: rows.flatMap(([, unit = '', , sub = '']) => (WITHOUT_PROCESSES.test(sub) ? [] : unit)),
+    inactive: rows.flatMap(([, unit = '', load, sub]) => (load === 'loaded' && sub === 'dead' ? unit : [])),
+  };
 };
 
 const JOB_PROPERTIES = {
@@ -181,20 +158,22 @@ const consoleRunsOn = (bootId: string | undefined, pidNamespace = ROOT_PID_NAMES
   return result.ok && result.value;
 };
 
-const readOnce = async ({ shell, snapshot }: CollectorRun): Promise<ShutdownFacts> => {
+const readOnce = async (run: CollectorRun): Promise<ShutdownFacts> => {
+  const { shell, snapshot } = run;
   const { status, parts, result } = await shell.parts(SHUTDOWN_PARTS);
   const files = filesIn(parts.files);
   const isConsoleHost = consoleRunsOn(snapshot?.bootId, files.get(PID_NAMESPACE)?.inode);
   if (!result.ok || status !== 'complete') return { isConsoleHost };
-  const runningUnits = runningUnitsIn(parts.units);
+  const listedUnits = listedUnitsIn(parts.units);
   // Only logind grants inhibitor locks.
-  const isLogindMissing = runningUnits?.includes('systemd-logind.service') === false;
+  const isLogindMissing = listedUnits?.running.includes('systemd-logind.service') === false;
   const hasReadLocks = files.has(LOCKS) && !/^(?:cat: |stat: .*Permission denied)/mu.test(result.stderr);
   return {
     inhibitors: inhibitorsIn(parts.inhibitors) ?? (isLogindMissing ? [] : undefined),
     packageManagers: hasReadLocks ? packageManagersIn(parts.locks, files) : undefined,
-    memoryFolders: memoryFoldersIn(parts.memory),
-    jobs: runningUnits && (await readJobs(shell, runningUnits)),
+    memoryFolders: await readErasedFolders(run, parts),
+    jobs: listedUnits && (await readJobs(shell, listedUnits.running)),
+    unwatched: listedUnits && (await readUnwatchedServices(run, listedUnits)),
     isConsoleHost,
   };
 };

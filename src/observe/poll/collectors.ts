@@ -27,6 +27,7 @@ import { conditionsCollector } from '../systemd/conditions.ts';
 import { jobQueueCollector } from '../systemd/job-queue.ts';
 import { relationsCollector } from '../systemd/relations.ts';
 import { restartsCollector } from '../systemd/restarts.ts';
+import { unitFoldersCollector } from '../systemd/unit-folders.ts';
 import { unitHistoryCollector } from '../systemd/unit-history.ts';
 import { unitListCollector } from '../systemd/unit-list.ts';
 import { unitSettingsCollector } from '../systemd/unit-settings.ts';
@@ -40,6 +41,7 @@ export const COLLECTORS: readonly Collector[] = [
   conditionsCollector,
   shutdownCollector,
   unitContentsCollector,
+  unitFoldersCollector,
   configTestsCollector,
   startsCollector,
   restartsCollector,

@@ -23,6 +23,20 @@ export const parseProcesses = (lines: Lines) =>
     return { ...numbers, bytes: 1024 * Number(kib), name: sanitiseLine(name.trim(), NAME_CHARS), unit };
   });
 
+/** A younger process is probably a short task in the background, such as the delivery of one mail. */
+const LASTING_SECONDS = 5;
+
+/** Returns those of a unit's processes that last, have no parent in the unit, and are not its main process. */
+export const detachedProcesses = (
+  processes: readonly NodeProcess[],
+  mainPid: number | undefined,
+): readonly NodeProcess[] => {
+  const pids = new Set(processes.map(({ pid }) => pid));
+  return processes.filter(
+    ({ pid, parent, seconds }) => pid !== mainPid && !pids.has(parent) && seconds >= LASTING_SECONDS,
+  );
+};
+
 /**
  * Resolves with the processes, oldest first; with none if the node's `ps` does not know units; and with undefined if the
  * command is refused, or its answer is missing or incomplete.

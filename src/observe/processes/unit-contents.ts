@@ -14,10 +14,9 @@ import { defineCollector } from '../collect/collector.ts';
 import { FRESH_TABLE } from '../collect/shell.ts';
 import { ownerByName } from '../files/owner.ts';
 import { type Listeners, readListeners, serviceOfSocket } from '../sockets/tables.ts';
-import { type NodeProcess, readProcesses } from './table.ts';
+import { readCommandLines } from './command-lines.ts';
+import { detachedProcesses, type NodeProcess, readProcesses } from './table.ts';
 
-/** A younger process is probably a short task in the background, such as the delivery of one mail. */
-const LASTING_SECONDS = 5;
 const MAX_NAMES = 50;
 const MAX_SOCKETS = 1000;
 
@@ -52,15 +51,11 @@ export const contentsOf = (
     const { unit, invocation, mainPid } = facts;
     const id = cgroupUnitOf(facts);
     const unitProcesses = processes.get(id) ?? [];
-    const pids = new Set(unitProcesses.map(({ pid }) => pid));
-    const detached = unitProcesses.filter(
-      ({ pid, parent, seconds }) => pid !== mainPid && !pids.has(parent) && seconds >= LASTING_SECONDS,
-    );
     return {
       unit,
       invocation,
       programs: distinctNames(unitProcesses),
-      detached: distinctNames(detached),
+      detached: distinctNames(detachedProcesses(unitProcesses, mainPid)),
       listensOnNetwork: (listeners.get(id) ?? []).some((socket) => !isLoopback(socket)),
       ...(listeners.get(id)?.some(isLoopback) && { listensLocally: true }),
       sockets: sockets.get(unit) ?? [],
@@ -75,13 +70,17 @@ export const unitContentsCollector = defineCollector({
   isNeededBy: ({ changes }) => interruptedUnits(changes).length > 0,
   // The automatic fix skips the actions on a node that could not be read, so it would never ask again.
   repeatsWhile: ({ facts }, { name }) => isFailedReading(facts.unitContents.get(name)),
-  read: async ({ shell, snapshot, cluster, node, plans = [] }) => {
+  read: async (run) => {
+    const { shell, snapshot, cluster, node, plans = [] } = run;
     const isWanted = plans.length > 0 || isFailedReading(cluster?.facts.unitContents.get(node.name));
     if (!isWanted || snapshot === undefined) return undefined;
     const [processes, listeners] = await Promise.all([
       readProcesses(shell, FRESH_TABLE),
       readListeners(shell, FRESH_TABLE),
     ]);
-    return processes && listeners ? { units: contentsOf(processes, listeners, snapshot.units) } : {};
+    const commands = processes && listeners && (await readCommandLines(run, snapshot.units, processes));
+    if (processes === undefined || listeners === undefined || commands === undefined) return {};
+    const units = contentsOf(processes, listeners, snapshot.units);
+    return { units: units.map((contents) => ({ ...contents, commands: commands.get(contents.unit) })) };
   },
 });

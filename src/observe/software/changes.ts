@@ -23,7 +23,6 @@ import { isRuntimeClient } from '../servers/haproxy-runtime.ts';
 import { withoutSecrets, withPlainArguments } from '../sudo/sudo-arguments.ts';
 import { readSudoLog } from '../sudo/sudo-log.ts';
 import { BOOT_MATCHES, parseChanges } from '../systemd/unit-history.ts';
-import { readAccount } from '../systemd/user-units.ts';
 import { type ComparedSystems, readActivations, SYSTEM_SYMLINKS_COMMAND } from './nixos-activations.ts';
 import { baseName, isBackupFile, splitRpmName } from './unit-files.ts';
 
@@ -338,7 +337,6 @@ export const changesCollector = defineCollector({
     /** `stamp` is the time of the rpm database when the packages were listed. */
     rpm: { stamp: '', lines: [] as Lines },
     systems: new Map() as ComparedSystems,
-    account: undefined as string | undefined,
   }),
   read: async ({ shell, snapshot, units, clock }, state) => {
     if (snapshot === undefined) return undefined;
@@ -374,8 +372,6 @@ export const changesCollector = defineCollector({
       state.systems,
     );
     const sources = { files: state.files, rpm: state.rpm.lines, ...journal, nixos };
-    const changes = parseNodeChanges(sources, units, { nowMs: clock.now(), aheadMs: state.aheadMs });
-    if (changes.changes.some(({ kind }) => kind === 'sudo')) state.account ??= await readAccount(shell);
-    return { ...changes, ...(state.account !== undefined && { account: state.account }) };
+    return parseNodeChanges(sources, units, { nowMs: clock.now(), aheadMs: state.aheadMs });
   },
 });

@@ -27,6 +27,16 @@ export const raw = (value = ''): string => value;
 /** All values of a property that repeats, not sanitised. */
 export const repeated = (_: unknown, values: Lines): Lines => values;
 
+const ARGV_FIELD = ' ; argv[]=';
+
+/** The unsanitised command lines in values such as `{ path=/bin/sh ; argv[]=/bin/sh join.sh ; ignore_errors=no ; … }`. */
+export const commandLinesIn = (_: unknown, values: Lines): Lines =>
+  values.flatMap((value) => {
+    const from = value.indexOf(ARGV_FIELD);
+    const to = value.lastIndexOf(' ; ignore_errors=');
+    return from < 0 || to < from ? [] : value.slice(from + ARGV_FIELD.length, to);
+  });
+
 /** A short sanitised text; undefined if the property is empty or not set. */
 export const shortText = (value = ''): string | undefined => {
   const text = sanitiseLine(value, 120);

@@ -21,8 +21,8 @@ import type { UnitName } from '../../model/topology.ts';
 import { hasFailed, isInactive } from '../../model/unit-state.ts';
 import { type CollectorRun, defineCollector } from '../collect/collector.ts';
 import { linesOf } from '../collect/parts.ts';
-import { catCommand } from '../collect/read-file.ts';
-import { parseBlocks, showCommand, showUnits } from './properties.ts';
+import { hasLocalSetup, hasLocalTeardown, isLocalFile, STOP_COMMANDS } from './own-commands.ts';
+import { commandLinesIn, parseBlocks, showCommand, showUnits } from './properties.ts';
 
 /** Units beyond these limits count as not read. */
 const MAX_ROUNDS = 8;
@@ -49,20 +49,13 @@ const lastValues = (_: unknown, lines: readonly string[]) => valuesIn(lines.at(-
 
 const SETTINGS = [...Object.keys(DEPENDENCIES), ...UNIT_SETTINGS];
 const START_COMMANDS = ['ExecStartPre', 'ExecStart', 'ExecStartPost'];
-const PACKAGED_UNIT = /^(?:\/usr)?\/lib\//u;
-const HARMLESS_COMMAND = /^(?:\/\S*\/)?(?:mkdir|chown|chmod|test|sleep|true)(?: |$)/u;
 const MAX_COMMANDS = 10;
 const COMMAND_CHARS = 300;
-const ARGV_FIELD = ' ; argv[]=';
 
-/** Extracts the command lines from values such as `{ path=/bin/sh ; argv[]=/bin/sh join.sh ; ignore_errors=no ; … }`. */
-const commandLines = (_: unknown, values: readonly string[]): readonly string[] =>
-  values.slice(0, MAX_COMMANDS).flatMap((value) => {
-    const from = value.indexOf(ARGV_FIELD);
-    const to = value.lastIndexOf(' ; ignore_errors=');
-    if (from < 0 || to < from) return [];
-    return sanitiseLine(redact(value.slice(from + ARGV_FIELD.length, to), COMMAND_CHARS), COMMAND_CHARS);
-  });
+const maskedCommands = (value: unknown, values: readonly string[]): readonly string[] =>
+  commandLinesIn(value, values.slice(0, MAX_COMMANDS)).map((line) =>
+    sanitiseLine(redact(line, COMMAND_CHARS), COMMAND_CHARS),
+  );
 
 const PROPERTIES = Object.fromEntries(
   [
@@ -74,43 +67,20 @@ const PROPERTIES = Object.fromEntries(
     'DropInPaths',
     'Restart',
     ...START_COMMANDS,
+    ...STOP_COMMANDS,
     ...SETTINGS,
-  ].map((name) => [name, [name, START_COMMANDS.includes(name) ? commandLines : lastValues] as const]),
+  ].map((name) => [name, [name, name.startsWith('Exec') ? maskedCommands : lastValues] as const]),
 );
-
-const isLocalFile = (path = ''): boolean => !PACKAGED_UNIT.test(path);
-
-/** Whether a local file in the output of `systemctl cat` has a set-up command. A comment line names each file. */
-const addsSetupCommand = (lines: readonly string[]): boolean => {
-  let isLocal = false;
-  return lines.some((line) => {
-    if (/^# \/\S+\.d\/[^\s/]+\.conf$/u.test(line)) isLocal = isLocalFile(line.slice(2));
-    const command = /^\s*ExecStart(?:Pre|Post)\s*=[\s@:+!-]*(\S.*)/u.exec(line)?.[1];
-    return isLocal && command !== undefined && !HARMLESS_COMMAND.test(command);
-  });
-};
-
-/** A package's commands are made for every start, and so are those of a unit that systemd restarts by itself. */
-const hasLocalSetup = async (
-  shell: SettingsRun['shell'],
-  unit: UnitName,
-  fields: Readonly<Record<string, readonly string[] | undefined>>,
-): Promise<boolean> => {
-  const { ExecStartPre = [], ExecStartPost = [], Restart = [], FragmentPath = [], DropInPaths = [] } = fields;
-  if (Restart.length > 0 || [...ExecStartPre, ...ExecStartPost].every((line) => HARMLESS_COMMAND.test(line)))
-    return false;
-  if (isLocalFile(FragmentPath[0])) return true;
-  if (!DropInPaths.some(isLocalFile)) return false;
-  const result = await shell.run(catCommand({ unit }));
-  return !result.ok || result.exitCode !== 0 || addsSetupCommand(linesOf(result.stdout));
-};
 
 const readSettings = async ({ shell, snapshot }: SettingsRun, units: readonly UnitName[]) => {
   const runtimeDir = snapshot?.units.find(({ account }) => account)?.account?.runtimeDir;
   const { fieldsByUnit } = await showUnits(shell, PROPERTIES, units, runtimeDir);
   const unitsWithSetup = new Set<UnitName>();
-  for (const [unit, fields] of fieldsByUnit)
+  const unitsWithTeardown = new Set<UnitName>();
+  for (const [unit, fields] of fieldsByUnit) {
     if (await hasLocalSetup(shell, unit, fields)) unitsWithSetup.add(unit);
+    if (await hasLocalTeardown(shell, unit, fields)) unitsWithTeardown.add(unit);
+  }
   const unitSettings = [...fieldsByUnit].flatMap(([unit, fields]): UnitSettings | [] => {
     const load = fields.LoadState?.[0];
     const active = fields.ActiveState?.[0];
@@ -134,6 +104,7 @@ const readSettings = async ({ shell, snapshot }: SettingsRun, units: readonly Un
       ...(wasSkipped && { wasSkipped }),
       ...(commands.length > 0 && { commands }),
       ...(hasSetupCommands && { hasSetupCommands }),
+      ...(unitsWithTeardown.has(unit) && { hasTeardownCommands: true }),
       ...(isLocalWithoutRestart && { isLocalWithoutRestart }),
       values: new Map(values),
     };

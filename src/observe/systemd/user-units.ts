@@ -58,7 +58,7 @@ export const LINGERING_PARTS = { lingering: [['ls', '/var/lib/systemd/linger']] 
 export const ACCOUNT_COMMAND = ['id', '-un'];
 
 /** Asks the node for the name of the ssh account, because ssh_config may choose it. */
-export const readAccount = async (shell: NodeShell): Promise<string | undefined> =>
+const readAccount = async (shell: NodeShell): Promise<string | undefined> =>
   (await shell.lines(ACCOUNT_COMMAND))?.findLast((line) => ACCOUNT_NAME.test(line));
 
 /**

@@ -5,9 +5,10 @@
  * with an empty label continues the one above it.
  */
 
-import { safeTexts, unprovedTexts } from '../../act/plan/change-text.ts';
+import { evidenceTexts, unprovedTexts } from '../../act/plan/change-text.ts';
 import { stopsNoRunningUnit } from '../../act/plan/conflicts.ts';
 import { filesChangedSinceStart } from '../../act/plan/hazards.ts';
+import { notCheckedText } from '../../act/plan/not-checked.ts';
 import { retryWarning } from '../../act/plan/retries.ts';
 import { concurrentActionTexts } from '../../act/plan/risk.ts';
 import { hasPrimary } from '../../act/plan/rollout-text.ts';
@@ -39,9 +40,10 @@ import { roleText } from '../../state/roles.ts';
 import type { ActionDialog, AppState } from '../../state/state.ts';
 import { bootTone } from '../first-boot/boot-labels.ts';
 import { commandEntries, type Detail, type Entry, labelledEntries, optionalEntry } from './entry.ts';
+import { erasedFileEntries } from './erased-file-entries.ts';
 import { oneShotEntries } from './one-shot-entries.ts';
 import { preparationEntries } from './preparation-entries.ts';
-import { privateTmpEntries, propagationEntries } from './propagation-entries.ts';
+import { propagationEntries } from './propagation-entries.ts';
 import { leftOutEntries, orderEntries, paceEntries, selectedStepEntries } from './rollout-entries.ts';
 
 type PlanDialog = Pick<
@@ -347,6 +349,7 @@ export const planEntries = (dialog: PlanDialog, state: AppState, detail: Detail)
     ...optionalEntry('retry', retryWarning(cluster, plans), 'flag'),
     ...(interrupts ? userImpactEntries(plan, cluster) : []),
     ...hazardEntries(plans),
+    ...erasedFileEntries(plans, cluster, detail),
     ...labelledEntries(
       'not proved',
       unprovedTexts(plans.filter(({ risk }) => risk?.kind === 'unproved')),
@@ -354,7 +357,8 @@ export const planEntries = (dialog: PlanDialog, state: AppState, detail: Detail)
     ),
     ...quorumEntries(plan, cluster),
     ...preparationEntries(plans, detail),
-    ...(!isBrief && isRoutine(plan) ? labelledEntries('why safe', safeTexts(plans), 'ok') : []),
+    ...(!isBrief && isRoutine(plan) ? labelledEntries('evidence', evidenceTexts(plans), 'ok') : []),
+    ...(!isBrief && isRoutine(plan) ? optionalEntry('not checked', notCheckedText(cluster, plans)) : []),
     ...oneShotEntries(plans, cluster, detail),
     ...(singlePlan ? unitsEntry(singlePlan, state) : []),
     ...skipEntries(plans),
@@ -371,7 +375,6 @@ export const planEntries = (dialog: PlanDialog, state: AppState, detail: Detail)
     ...optionalEntry('safer', plan.verb === 'fix' ? undefined : saferAlternative, 'degraded'),
     ...propagationEntries(plan, state.topology, detail),
     ...labelledEntries('also', [...new Set(plans.flatMap(({ effects = [] }) => effects))], 'degraded'),
-    ...privateTmpEntries(plans, cluster),
     ...unknownImpactEntries(plan, cluster, detail),
     ...(singlePlan ? leftDownEntries(singlePlan) : paceEntries(plan, detail)),
     ...(singlePlan && (!isBrief || (targetNote !== undefined && plan.verb !== 'undrain'))

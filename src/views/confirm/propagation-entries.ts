@@ -8,11 +8,7 @@ import type { Plan } from '../../model/action.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import { singlePlanOf } from '../../model/actions/rollouts.ts';
 import { verbs } from '../../model/actions/verbs.ts';
-import type { Cluster } from '../../model/cluster.ts';
-import { changesOfKind } from '../../model/planned-change.ts';
-import { settingValues } from '../../model/propagation.ts';
 import type { RolloutPlan } from '../../model/rollout.ts';
-import { listNames } from '../../model/text/name-lists.ts';
 import { serviceByUnit } from '../../model/topology/graph.ts';
 import type { Topology } from '../../model/topology.ts';
 import { type Detail, type Entry, expectedDurationSentence, optionalEntry, unitsText } from './entry.ts';
@@ -147,25 +143,4 @@ export const propagationEntries = (
     default:
       return optionalEntry('effect', resumesRestart(plan) ? KILL_IN_RESTART : CONSEQUENCES[verb]);
   }
-};
-
-/**
- * Mentions the private temporary folders that systemd erases. Only root can see their files, and many packages set
- * `PrivateTmp=`, so this is no hazard: operators would learn to accept it unread.
- */
-export const privateTmpEntries = (plans: readonly Plan[], { facts }: Cluster): readonly Entry[] => {
-  const names = changesOfKind(
-    plans.flatMap(({ changes }) => changes),
-    'restart',
-    'stop',
-    'kill',
-  ).flatMap(({ node, unit, origin }) => {
-    const settings = facts.unitSettings.get(node)?.find((one) => one.unit === unit);
-    const isErased =
-      origin !== 'reboot' && settings?.isActive && settingValues(settings, 'PrivateTmp').length > 0;
-    return isErased ? unitLabel(unit) : [];
-  });
-  return names.length === 0
-    ? []
-    : optionalEntry('erases', `the private /tmp and /var/tmp of ${listNames([...new Set(names)])}`);
 };

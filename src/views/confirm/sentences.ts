@@ -23,7 +23,7 @@ const OPENINGS: Readonly<Record<string, string>> = {
   'to undo': 'To undo: ',
   'if it fails': 'If it fails, ',
   'counts as': 'Counts as ',
-  erases: 'Erases ',
+  'not checked': 'Not checked: ',
   state: 'State: ',
   selected: 'Selected: ',
 };

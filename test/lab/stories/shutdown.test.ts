@@ -3,6 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { execa } from 'execa';
 import { expect, it, onTestFinished } from 'vitest';
+import { builtinTopology } from '../../../src/config/topology/builtin.ts';
 import { confirmDialog } from '../../e2e/confirm.ts';
 import { launch, type ProcessSession, program } from '../../e2e/driver.ts';
 import { paletteKeys } from '../../helpers/keys.ts';
@@ -21,9 +22,11 @@ import {
 import { LAB_TIMEOUT_MS, labDirectory, labScript, workerLabEnv } from '../script.ts';
 
 const CONFIG = `topology: topology.yaml\nnodes: [${nodes.join(', ')}]`;
+const { services, firstBoot } = builtinTopology();
+const PLASMACLOUD_UNITS = [...services, ...firstBoot.steps].map(({ unit }) => unit);
 const TOPOLOGY = JSON.stringify({ name: 'web', services: [{ name: 'web', unit: 'web.service' }] });
 
-/** Starts one redundant service on all hosts, and allows their reboot. */
+/** Replaces the services of all hosts by a redundant one, and allows their reboot. */
 const prepareHosts = () =>
   Promise.all(
     nodes.map((node) =>
@@ -31,6 +34,7 @@ const prepareHosts = () =>
         node,
         `echo 'ops ALL=(root) NOPASSWD: /usr/bin/systemctl reboot' >/etc/sudoers.d/reboot
         printf '%s\\n' [Service] 'ExecStart=sleep infinity' [Install] WantedBy=multi-user.target >/etc/systemd/system/web.service
+        systemctl disable --now ${PLASMACLOUD_UNITS.join(' ')}
         systemctl enable --now web`,
       ),
     ),
@@ -98,6 +102,26 @@ it("the reboot confirmation warns of an inhibitor, a timer's job, a manual job a
   expect(text).toContain('dpkg is at work on node03');
   expect(text).toMatch(/type "node01"/iu);
   expect(text).not.toMatch(/patient|could not be read|at work on node0[12]/u);
+});
+
+it('the reboot confirmation warns of files that would be erased, and of services that are not watched', async () => {
+  const { screen } = await openConsole();
+  await sh('node01', 'echo orders >/tmp/export.sql; mkdir /run/web; echo job >/run/web/1');
+  await sh(
+    'node02',
+    'mkdir /srv/in; mount -t tmpfs none /srv/in; echo job >/srv/in/1; echo x >/tmp/setup.log',
+  );
+  await sh(
+    'node03',
+    'cd /etc/systemd/system; cp web.service mail.service; cp web.service bill.service; systemctl enable --now mail bill; systemctl stop bill',
+  );
+
+  const text = await planReboot(screen);
+  for (const place of ['/tmp on node01', '/run/web on node01', '/srv/in on node02'])
+    expect(text).toContain(`the files in ${place} do not outlast a reboot`);
+  expect(text).toContain('mail runs on node03 and is not watched');
+  expect(text).toContain('bill on node03 was stopped, and the boot would start it');
+  expect(text).not.toMatch(/\/tmp on node0[23]|runs on node0[12] and/u);
 });
 
 it('a rolling reboot reboots node01 although its logind is masked, and stops before node02, where dpkg started after the plan was shown', async () => {

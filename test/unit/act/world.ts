@@ -19,7 +19,13 @@ export const options: EvaluationOptions = {
 };
 
 /** The shutdown facts of a node on which a shutdown would interrupt nothing but the services. */
-export const IDLE_NODE = { inhibitors: [], packageManagers: [], jobs: [], isConsoleHost: false } as const;
+export const IDLE_NODE = {
+  inhibitors: [],
+  packageManagers: [],
+  jobs: [],
+  unwatched: { running: [], stopped: [] },
+  isConsoleHost: false,
+} as const;
 
 export const inventoryOf = (nodes: number, services?: readonly string[]): Inventory => ({
   cluster: 'test',

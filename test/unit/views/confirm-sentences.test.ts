@@ -34,7 +34,9 @@ const UNKNOWN = 'The impact on users is not known.';
 it('a routine restart admits an unknown impact only in full, below the reason why it is safe', () => {
   const cluster = smallCluster();
   expect(restartLines(cluster)).not.toContain(UNKNOWN);
-  expect(restartLines(cluster, 'full').join('\n')).toMatch(/^This is safe, because .*impact on users/su);
+  expect(restartLines(cluster, 'full').join('\n')).toMatch(
+    /^This needs no typed name, because .*impact on users/su,
+  );
 });
 
 it('a dangerous restart admits an unknown impact, but not in its first line', () => {

@@ -60,7 +60,7 @@ const stopInOrder = async (): Promise<void> => {
 const advisedSteps = async ({ run }: OperatorHost): Promise<readonly { readonly message: string }[]> =>
   JSON.parse((await run('status', '--json')).stdout).next;
 
-it('advises a Galera bootstrap after an orderly stop, and the fix starts the other members after the bootstrap', async () => {
+it('advises a Galera bootstrap after an orderly stop, and the other members are started by name after the bootstrap', async () => {
   await formGalera();
   await sql('node01', 'create user plasmatop');
   const operatorWithState = operatorWithoutConfig();
@@ -79,9 +79,11 @@ it('advises a Galera bootstrap after an orderly stop, and the fix starts the oth
     [0, 0, 1].map((flag) => `safe_to_bootstrap: ${flag}`),
   );
   await onHost('node03', 'galera_new_cluster');
-  // The step is shown at once, but F runs it only when the first member has proved healthy.
-  await screen.until(/next +restart mariadb on node01.*F fix/u);
-  await pressAndConfirm(screen, 'F', 'Fix: ');
+  await screen.until(/next +restart mariadb on node01 \(not known to be safe\)/u);
+  for (const node of ['node01', 'node02'])
+    expect(await operatorWithState.run('start', `mariadb@${node}`, '--confirm', 'mariadb')).toMatchObject({
+      exitCode: 0,
+    });
   await untilClusterSize(3);
   expect(await sql('node01', 'show databases')).toContain('written_on_node03');
 });

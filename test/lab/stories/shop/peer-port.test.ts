@@ -20,7 +20,7 @@ it("refuses to restart a member with --yes while another member's peer port is c
     'group.yaml': topology,
   });
   const healthyDryRun = await operator.run('restart', 'store@node01', '--dry-run');
-  expect(unwrapText(healthyDryRun.stdout)).toContain('is safe, because');
+  expect(unwrapText(healthyDryRun.stdout)).toContain('needs no typed name, because');
 
   await sh(
     'node03',

@@ -6,6 +6,7 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { confirmByName } from '../../../e2e/confirm.ts';
 import { paletteKeys } from '../../../helpers/keys.ts';
 import {
   ARE_HEALTHY,
@@ -195,7 +196,9 @@ describe('the console on a cluster without a topology file', () => {
     });
 
     await session.press('/', 'etcd', 'enter', 'g');
-    await pressAndConfirm(session, 'r', 'Start etcd on 2 nodes');
+    await session.press('r');
+    await session.until(/Start etcd on 2 nodes/u);
+    await confirmByName(session, 'etcd');
     await session.until(/start etcd on 2 nodes[\s\S]*node0\d and node0\d are healthy/);
     await session.until(healthyHeadline);
     await untilReplicated();

@@ -41,23 +41,30 @@ const untilAllVote = async (session: Session): Promise<void> => {
   await session.press('1');
 };
 
+const stopPatroni = (node: Node): Promise<string> => onHost(node, 'systemctl', 'stop', PATRONI);
+
+const crashPatroni = async (node: Node): Promise<string> => {
+  await addDropIn(node, PATRONI, '[Service]\nRestart=no');
+  return onHost(node, 'systemctl', 'kill', '-s', 'KILL', PATRONI);
+};
+
 /** Opens a console, stops both replicas, and then places orders that only the primary has. */
-const withStaleReplicas = async () => {
+const withStaleReplicas = async (takeDown = stopPatroni) => {
   const operator = operatorWithoutConfig();
   const session = await operator.open(160, 40);
   await untilAllVote(session);
   const leader = await findPrimary();
   const replicas = nodes.filter((node) => node !== leader);
   await expect.poll(() => lab('use')).toBe('');
-  await Promise.all(replicas.map((node) => onHost(node, 'systemctl', 'stop', PATRONI)));
+  await Promise.all(replicas.map(takeDown));
   for (let orders = 0; orders < 5; orders += 1) await lab('use');
   await session.until(/patroni .*1 of 3/iu);
   return { operator, session, leader, replicas };
 };
 
 it('the fix starts the last primary before its stale replicas, and loses no writes', async () => {
-  const { operator, session, leader } = await withStaleReplicas();
-  await onHost(leader, 'systemctl', 'stop', PATRONI);
+  const { operator, session, leader } = await withStaleReplicas(crashPatroni);
+  await crashPatroni(leader);
   await session.until(new RegExp(`${NEXT_LABEL}  .* patroni on ${leader} .*F fix`, 'u'));
   await session.press('F');
   await confirmDialog(session);

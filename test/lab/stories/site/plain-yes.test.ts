@@ -3,9 +3,7 @@
 import { expect, it } from 'vitest';
 import { confirmDialog } from '../../../e2e/confirm.ts';
 import {
-  EXIT_NOT_CONFIRMED,
-  type Node,
-  type OperatorHost,
+  addDropIn,
   onHost,
   operatorWithConfig,
   operatorWithoutConfig,
@@ -14,26 +12,9 @@ import {
   unitProperty,
   unwrapText,
 } from '../../hosts.ts';
+import { addUnit, ENABLED, refusedPlan } from './plans.ts';
 
-const addUnit = (node: Node, name: string, ...lines: readonly string[]): Promise<string> =>
-  onHost(
-    node,
-    'sh',
-    '-c',
-    'printf "%s\\n" "$@" >"$0"; systemctl daemon-reload',
-    `/etc/systemd/system/${name}`,
-    ...lines,
-  );
-
-const ENABLED = ['[Install]', 'WantedBy=multi-user.target'];
 const ONE_SHOT = ['[Service]', 'Type=oneshot', 'RemainAfterExit=yes'];
-
-/** Expects that `--yes` is not enough for the action, and returns the text of its plan. */
-const refusedPlan = async (operator: OperatorHost, ...argv: readonly string[]): Promise<string> => {
-  const { exitCode, stdout } = await operator.run(...argv, '--yes');
-  expect({ exitCode, audit: operator.audit() }, stdout).toEqual({ exitCode: EXIT_NOT_CONFIRMED, audit: [] });
-  return unwrapText(stdout);
-};
 
 it('the rerun of a finished step needs the name, and shows its command, its result and its node', async () => {
   await addUnit(
@@ -51,7 +32,7 @@ it('the rerun of a finished step needs the name, and shows its command, its resu
   );
 });
 
-it('the fix starts a stopped balancer, and leaves a failed job and an unrelated stop alone', async () => {
+it('the fix starts a crashed balancer, and leaves a failed job and an unrelated stop alone', async () => {
   await addUnit(
     'node03',
     'billing.service',
@@ -72,7 +53,8 @@ it('the fix starts a stopped balancer, and leaves a failed job and an unrelated 
   await session.until((text) => ['billing', 'haproxy', 'supervisor'].every((name) => text.includes(name)));
   await session.until(/billing on node03 \(not known to be safe\)/u);
   await sh('node03', 'systemctl stop supervisor');
-  await sh('node01', 'systemctl stop haproxy');
+  await addDropIn('node01', 'haproxy', '[Service]\nRestart=no');
+  await sh('node01', 'systemctl kill -s KILL haproxy');
   await session.until(/next +\w+ haproxy on node01.*F fix/u);
   await pressAndConfirm(session, 'F', 'Fix: ');
   await session.until(/left alone/u);

@@ -11,7 +11,7 @@ it('refuses --yes for a restart of the only PHP-FPM that other hosts can reach',
     'php.yaml': 'name: web\nservices: [{ name: php, unit: php8.2-fpm.service }]',
   });
   const healthyDryRun = await operator.run('restart', 'php@node01', '--dry-run');
-  expect(unwrapText(healthyDryRun.stdout)).toContain('is safe, because');
+  expect(unwrapText(healthyDryRun.stdout)).toContain('needs no typed name, because');
   expect(unwrapText(healthyDryRun.stdout)).not.toContain('its peers');
 
   const pool = '[remote]\\nuser = www-data\\nlisten = 9000\\npm = static\\npm.max_children = 1\\n';

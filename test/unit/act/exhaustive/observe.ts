@@ -25,6 +25,7 @@ import {
 } from '../../diagnose/world.ts';
 import { containerWith, EXITED } from '../../observe/inspected-container.ts';
 import { configuredServers, loggedServers, poolServer } from '../plan/balancer-facts.ts';
+import { IDLE_NODE } from '../world.ts';
 import {
   type Condition,
   type Group,
@@ -261,7 +262,7 @@ const preConfirmationObservations = (node: string, member: Member, atMs: number)
   {
     kind: 'shutdown',
     node,
-    response: { inhibitors: [], packageManagers: [], jobs: [], isConsoleHost: false },
+    response: IDLE_NODE,
   },
   {
     kind: 'manifest',

@@ -253,3 +253,12 @@ it('a peer in maintenance counts only if the target is in maintenance too', () =
   );
   expect(safetyDuring('app@node01', 'app@node02')).toMatch(/^safe/u);
 });
+
+it('a peer that logs new errors does not count, although its checks pass', () => {
+  const error = { unit: 'app.service', text: 'error: no queue', priority: 3, isNew: true, perMinute: 60, sinceMs: START_MS };
+  const errorsOn = (node: string): Setup => ({
+    observations: [{ kind: 'logErrors', node, response: { errors: [error] } }],
+  });
+  expect(safetyOfRestart(errorsOn('node02'))).toMatch(/^unproved: each other instance has an anomaly/u);
+  expect(safetyOfRestart(errorsOn('node01'))).toMatch(/^safe/u);
+});

@@ -4,7 +4,7 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import { safeTexts, unprovedTexts } from '../../../../src/act/plan/change-text.ts';
+import { evidenceTexts, unprovedTexts } from '../../../../src/act/plan/change-text.ts';
 import { objectionsSinceConfirmation } from '../../../../src/act/plan/compare-plans.ts';
 import { planRequest } from '../../../../src/act/rollout/fix.ts';
 import { handoverObjection } from '../../../../src/act/rollout/health-gate.ts';
@@ -124,8 +124,8 @@ describe('a unit that is not watched', () => {
     const plan = planWithRelatedUnit('restart', 'Wants', settingsOf('a.service', {}, INACTIVE));
     const text = 'start of a on node01: it is not watched, so its purpose is not known';
     expect(unprovedTexts([plan])).toEqual([text]);
-    expect(safeTexts([plan])).toEqual([
-      'The restart of app on node01 is safe, because a healthy instance remains on node02, and it listens on no port.',
+    expect(evidenceTexts([plan])).toEqual([
+      'The restart of app on node01 needs no typed name, because a healthy instance remains on node02, and it listens on no port.',
     ]);
     expect(objectionsSinceConfirmation(planOn(smallCluster(), 'restart'), plan, 0)).toEqual([
       `${text}: check the plan again`,

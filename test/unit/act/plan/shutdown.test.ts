@@ -58,10 +58,16 @@ describe('the check for running work before a reboot', () => {
     [{ packageManagers: ['dpkg'] }, 'dpkg is at work on node02, and may leave packages half installed'],
     [{ inhibitors: [{ who: 'borg', why: 'copies' }] }, '"borg" inhibits the shutdown of node02 (copies)'],
     [{ inhibitors: [{ who: 'borg', why: '' }] }, '"borg" inhibits the shutdown of node02'],
+    [{ memoryFolders: ['/srv/in'] }, 'the files in /srv/in on node02 do not outlast a reboot'],
     [
-      { memoryFolders: ['/srv/in'] },
-      'the files in /srv/in on node02 are only in memory, and would be erased',
+      { unwatched: { running: ['billing.service'], stopped: [] } },
+      'billing runs on node02 and is not watched, so its purpose is not known',
     ],
+    [
+      { unwatched: { running: [], stopped: ['billing.service'] } },
+      'billing on node02 was stopped, and the boot would start it',
+    ],
+    [{ unwatched: undefined }, 'the other services of node02 could not be read'],
     [{ jobs: undefined }, 'the running jobs of node02 could not be read'],
     [{ inhibitors: undefined }, 'the shutdown inhibitors of node02 could not be read'],
     [{ packageManagers: undefined }, 'the package locks of node02 could not be read'],

@@ -17,6 +17,7 @@ import {
   withObservations,
   worldWithNodes,
 } from '../../diagnose/world.ts';
+import { IDLE_NODE } from '../world.ts';
 
 export const STOPPED = { active: 'inactive', sub: 'dead', inactiveEnterMs: 1 } as const;
 export const FAILED = { active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 1 } as const;
@@ -99,12 +100,17 @@ export const smallWorld = (setup: Setup = {}): World => {
       {
         kind: 'unitSettings',
         node,
-        response: [...definitions.map((service) => settingsOf(service.unit)), ...settings],
+        response: [
+          ...definitions.flatMap(({ unit }) =>
+            settings.some((one) => one.unit === unit) ? [] : settingsOf(unit),
+          ),
+          ...settings,
+        ],
       },
       {
         kind: 'shutdown',
         node,
-        response: { inhibitors: [], packageManagers: [], jobs: [], isConsoleHost: false },
+        response: IDLE_NODE,
       },
     ]);
   }
@@ -129,3 +135,17 @@ export const planOn = (
   const target: ActionTarget = node === undefined ? { kind: 'node', node: serviceOrNode } : targetOn(node);
   return planAction({ cluster, verb, target, sudo: false, ...overrides });
 };
+
+/** The record that this operator has stopped the first run of `app` on the node with plasmatop. */
+export const ownStopOf = (node: string): Observation => ({
+  kind: 'ownStops',
+  node,
+  response: [
+    {
+      target: { kind: 'instance', service: 'app', node },
+      by: 'ops',
+      untilMs: 0,
+      runs: new Map([['app.service', 'first']]),
+    },
+  ],
+});

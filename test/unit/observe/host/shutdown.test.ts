@@ -20,7 +20,10 @@ const IDLE_OUTPUTS = {
   inhibitors: 'a(ssssuu) 0',
   files: `${PROC_LOCKS_STAT}\n/var/lib/dpkg/lock,65025,1311`,
   locks: '',
-  memory: '',
+  folders: '',
+  mounts: '',
+  tmpRules: '',
+  tmpFiles: '',
   units: 'systemd-logind.service loaded active running User Login Management',
   properties: 'Type=simple\nTransient=no',
   stderr: '',
@@ -66,7 +69,7 @@ it.each<[string, Partial<typeof IDLE_OUTPUTS>, object]>([
   [
     'a systemd that does not answer',
     { inhibitors: '', units: '' },
-    { inhibitors: undefined, jobs: undefined },
+    { inhibitors: undefined, jobs: undefined, unwatched: undefined },
   ],
   ['the lock of dpkg', { locks: lockLine('fe:01:1311') }, { packageManagers: ['dpkg'] }],
   ['the same inode on other disks', { locks: `${lockLine('fe:02:1311')}\n${lockLine('00:01:1311')}` }, {}],
@@ -90,6 +93,19 @@ it.each<[string, Partial<typeof IDLE_OUTPUTS>, object]>([
       properties: 'Transient=yes',
     },
     { jobs: ['run-r1.scope'] },
+  ],
+  [
+    'a service that is not watched',
+    { units: runningUnitLines('billing.service', 'chrony.service', 'getty@tty1.service') },
+    { unwatched: { running: ['billing.service'], stopped: [] } },
+  ],
+  [
+    'an enabled service that is not watched, and was stopped',
+    {
+      units: 'billing.service loaded inactive dead x',
+      properties: 'Type=simple\nUnitFileState=enabled\nActiveExitTimestampMonotonic=5',
+    },
+    { unwatched: { running: [], stopped: ['billing.service'] } },
   ],
   ['a unit that cannot be shown', { properties: '' }, { jobs: undefined }],
 ])('reports the obstacles to a reboot, given %s', async (_, outputs, facts) => {

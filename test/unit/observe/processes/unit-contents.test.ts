@@ -1,9 +1,8 @@
-/** Tests the detection of what a restart would affect: the processes and sockets of a unit, and folders on tmpfs. */
+/** Tests the detection of what a restart would affect: the processes and sockets of a unit. */
 
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { parseParts } from '../../../../src/observe/collect/parts.ts';
-import { memoryFoldersIn } from '../../../../src/observe/host/shutdown.ts';
 import { parseProcesses } from '../../../../src/observe/processes/table.ts';
 import { contentsOf, unitContentsCollector } from '../../../../src/observe/processes/unit-contents.ts';
 import { parseListeners } from '../../../../src/observe/sockets/tables.ts';
@@ -55,21 +54,6 @@ it('does not guess which instance of a template owns a socket', () => {
   expect(parse({ 'postgresql@15-main': 134, 'postgresql@15-other': 2 })).toMatchObject([
     { sockets: [] },
     { sockets: [] },
-  ]);
-});
-
-it('lists tmpfs folders that hold data, except those meant to be temporary', () => {
-  const standardMounts = [' Used Mounted on', '    0 /tmp', '    0 /dev', ' 1052 /dev/shm', '  164 /run'];
-  const temporary = [
-    '/dev/shm/qb-712-730-9-x1YzAb',
-    '90000 /var/cache/nginx',
-    ' 9000 /run/user/0',
-    '   28 /srv/keys',
-  ];
-  expect(memoryFoldersIn([...standardMounts, ...temporary])).toEqual([]);
-  expect(memoryFoldersIn(['/dev/shm/uploads', ...standardMounts, ' 1024 /srv/new files'])).toEqual([
-    '/dev/shm/uploads',
-    '/srv/new files',
   ]);
 });
 
