@@ -3,6 +3,7 @@ import { closeSync, constants, fchmodSync, fstatSync, openSync, renameSync, writ
 import { arch, platform } from 'node:os';
 import { type DebugNote, debugChannel } from '../lib/debug-channel.ts';
 import { codeOf } from '../lib/error-code.ts';
+import { redactForStorage } from '../model/text/redact.ts';
 import { exitCode, refusal } from './command.ts';
 
 const { O_APPEND, O_CREAT, O_NOFOLLOW, O_NONBLOCK, O_WRONLY } = constants;
@@ -42,7 +43,7 @@ const openDebugLog = ({ file, now, maxBytes = MAX_BYTES }: Options) => {
     if (openFile === undefined) return;
     const clippedFields = Object.entries(note).map(([key, value]) => [
       key,
-      typeof value === 'string' ? value.slice(0, LINE_CHARS) : value,
+      typeof value === 'string' ? redactForStorage(value, LINE_CHARS).slice(0, LINE_CHARS) : value,
     ]);
     const line = `${JSON.stringify({ at: new Date(now()).toISOString(), ...Object.fromEntries(clippedFields) })}\n`;
     const bytes = Buffer.byteLength(line);

@@ -209,11 +209,11 @@ const withSuspended = (
   return { ...snapshot, units };
 };
 
-/** Returns the lines such as `holds 10.0.0.5`, with which a command claims something that only one node may have. */
+/** With a line such as `holds 10.0.0.5`, a command claims something that only one node may have. */
+export const isClaim = (line: string): boolean => line.startsWith('holds ');
+
 export const claimsIn = (result: ProbeResult | undefined): readonly string[] =>
-  result?.response?.kind === 'text'
-    ? result.response.body.split('\n').filter((line) => line.startsWith('holds '))
-    : [];
+  result?.response?.kind === 'text' ? result.response.body.split('\n').filter(isClaim) : [];
 
 /**
  * Detects a resource that two nodes hold although only one may, such as a floating address. A command's result becomes

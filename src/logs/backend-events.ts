@@ -5,7 +5,7 @@
  * it restores them from a state file, so the state is kept by worker. Pure.
  */
 import { type Backend, FAILOVER_MS, type LoggedDrain, type UnusableServer } from '../model/backends.ts';
-import { sanitiseLine } from '../model/text/sanitise.ts';
+import { sanitiseLine, sanitiseMessage } from '../model/text/sanitise.ts';
 
 /** `pid` is the writer according to journald. `atMs` is by our clock. */
 export type BalancerEntry = {
@@ -138,7 +138,7 @@ const reasonIn = (text: string): Pick<UnusableServer, 'reason' | 'declines'> => 
       /maintenance \(([^)]{1,200})\)/u.exec(text)?.[1] ?? /^is DOWN (via [\w.:/-]*\w)/u.exec(text)?.[1];
     return reason === undefined ? {} : { reason: sanitiseLine(reason, REASON_CHARS) };
   }
-  const reason = sanitiseLine(`${check}${code ?? (info ? `: ${info}` : '')}`, REASON_CHARS);
+  const reason = sanitiseMessage(`${check}${code ?? (info ? `: ${info}` : '')}`, REASON_CHARS);
   // Any failure above the transport layer counts, and not only a wrong status.
   // A check of a database's role over plain TCP times out or gets an invalid response where the role differs.
   return { reason, declines: /^(?:Layer7|External)/u.test(check) };

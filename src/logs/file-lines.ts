@@ -1,7 +1,7 @@
 /** Turns the lines of a log file into entries like those of the journal, and removes what identifies a client. Pure. */
 
 import type { LogLine } from '../model/observation.ts';
-import { sanitiseLine, sanitiseMessage } from '../model/text/sanitise.ts';
+import { sanitiseForViewing, sanitiseLine, sanitiseMessage } from '../model/text/sanitise.ts';
 import type { UnitName } from '../model/topology.ts';
 import { levelOf } from './error-line.ts';
 import { INFO, type LogEntry, TEXT_CHARS } from './log-types.ts';
@@ -27,8 +27,20 @@ const timeIn = (text: string, { writtenMs, zone }: LineOrigin): number => {
   return Date.parse(`${day} ${time} ${lineZone}`) + Math.floor(Number(`0.${fraction}`) * 1000);
 };
 
-/** The entries of these lines, oldest first. `isEnd` means that the last line is the last one of the file. */
-export const fileEntries = (file: LineOrigin, texts: readonly string[], isEnd = true): LogEntry[] => {
+type EntryOptions = {
+  /** The last line is the last one of the file. */
+  readonly isEnd?: boolean;
+  /** The lines are only viewed, so less of them is masked. */
+  readonly isForViewer?: boolean;
+};
+
+/** The entries of these lines, oldest first. */
+export const fileEntries = (
+  file: LineOrigin,
+  texts: readonly string[],
+  { isEnd = true, isForViewer = false }: EntryOptions = {},
+): LogEntry[] => {
+  const sanitise = isForViewer ? sanitiseForViewing : sanitiseMessage;
   const times = texts.map((text) => timeIn(text, file));
   const lastDatedIndex = times.findLastIndex(Number.isFinite);
   // A program may log in another zone than the node's without saying so. The time of the last write reveals that.
@@ -42,7 +54,7 @@ export const fileEntries = (file: LineOrigin, texts: readonly string[], isEnd = 
     const atMs = Math.floor(Math.min(file.writtenMs, index > lastDatedIndex ? Infinity : datedMs + shiftMs));
     const withoutColours = raw.replace(/\x1b\[[0-9;]*[mK]/gu, '');
     // The views show the time in a column of its own.
-    const text = sanitiseMessage(
+    const text = sanitise(
       withoutColours.search(TIME) === 0 ? withoutColours.replace(TIME, '') : withoutColours,
       MAX_MESSAGE_CHARS,
     );

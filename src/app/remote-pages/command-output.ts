@@ -3,7 +3,7 @@
 import type { Rollouts } from '../../act/rollout/run.ts';
 import type { ExecuteOptions } from '../../act/run/run.ts';
 import type { CancelTimer, Clock } from '../../lib/clock.ts';
-import { type CommandOutput, maskedLine } from '../../model/actions/custom-command.ts';
+import type { CommandOutput } from '../../model/actions/custom-command.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { RemotePageLine } from '../../model/remote-page.ts';
 import type { RolloutPlan } from '../../model/rollout.ts';
@@ -127,7 +127,7 @@ export const runAndShowOutput = async (
       ({ node }) => outputs.get(node) ?? { node, end: 'no result yet', text: '' },
     );
     show([
-      note(`$ ${maskedLine(plan.customCommand?.adHocLine ?? '')}`),
+      note(`$ ${redact(plan.customCommand?.adHocLine ?? '', Infinity)}`),
       ...groupedOutput(nodeOutputs, rows()),
     ]);
   };

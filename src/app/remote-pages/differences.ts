@@ -11,7 +11,8 @@ import type { NodeName } from '../../model/inventory.ts';
 import { isSshUp, membersOf, unitNameAt, unitOn } from '../../model/lookup.ts';
 import type { RemotePageLine, RemotePageRequest } from '../../model/remote-page.ts';
 import { allNodesPhrase, listNodes } from '../../model/text/name-lists.ts';
-import { sanitiseOutput } from '../../model/text/sanitise.ts';
+import { redact } from '../../model/text/redact.ts';
+import { sanitiseBlock } from '../../model/text/sanitise.ts';
 import { type FileText, readFile } from '../../observe/collect/read-file.ts';
 import { shellOn } from '../../observe/collect/shell.ts';
 import { readManifest } from '../../observe/software/manifest.ts';
@@ -93,7 +94,7 @@ export const patchLines = (from: DiffSide, to: DiffSide): readonly RemotePageLin
       ...lines.map(
         (line): RemotePageLine => ({
           // The lines are redacted after the comparison, so that a changed password still appears as a change.
-          text: line.slice(0, 1) + sanitiseOutput(line.slice(1), LINE_CHARS),
+          text: line.slice(0, 1) + sanitiseBlock(redact(line.slice(1), LINE_CHARS), LINE_CHARS),
           ...(line.startsWith('+') && { as: 'added' }),
           ...(line.startsWith('-') && { as: 'removed' }),
         }),

@@ -13,11 +13,11 @@ import { withoutValues } from '../../logs/file-lines.ts';
 import { WARNING } from '../../logs/log-types.ts';
 import { filterRecords } from '../../logs/records.ts';
 import type { Action } from '../../model/action.ts';
-import { maskedLine } from '../../model/actions/custom-command.ts';
 import { actionsOf, singlePlanOf } from '../../model/actions/rollouts.ts';
 import { serversOf } from '../../model/checks/kinds.ts';
 import type { CheckFacts, ClusterFacts, PushedEvents } from '../../model/cluster.ts';
 import type { CheckTarget } from '../../model/inventory.ts';
+import { isJsonObject } from '../../model/json.ts';
 import type { Memory } from '../../model/memory-schema.ts';
 import type {
   LogLine,
@@ -29,6 +29,8 @@ import type {
 } from '../../model/observation.ts';
 import type { Rollout } from '../../model/rollout.ts';
 import { reuseIfEqual } from '../../model/structural-sharing.ts';
+import { redactCommand } from '../../model/text/redact.ts';
+import { remoteCommand } from '../../model/text/shell-quote.ts';
 import { DEFAULT_SLOW_MS } from '../../model/topology/check-schedule.ts';
 import { deltaOf } from './delta.ts';
 import { FORMAT, VERSION } from './format.ts';
@@ -62,9 +64,20 @@ const toJson = (value: unknown): string =>
     // A plain word among the arguments of a sudo command may be a password.
     if (key === 'plainCommand') return undefined;
     // Every plan of an ad hoc command has a copy of the typed line.
-    if (key === 'adHocLine' && typeof inner === 'string') return maskedLine(inner);
+    if (key === 'adHocLine' && typeof inner === 'string') return redactCommand(inner);
     return inner instanceof Map ? [...inner] : inner;
   });
+
+/** A check may log in with its command or its lines. Neither is needed to replay its results. */
+const withoutCheckArguments = (_: string, value: unknown): unknown => {
+  if (!isJsonObject(value)) return value;
+  const { kind, run, send } = value;
+  if (kind === 'line' && Array.isArray(send)) return { ...value, send: send.map(redactCommand) };
+  if (kind !== 'command' || !Array.isArray(run)) return value;
+  const line = remoteCommand(run);
+  const redacted = redactCommand(line);
+  return redacted === line ? value : { ...value, run: redacted.split(' ') };
+};
 
 /** Converts a check's facts to their stored form, in which the fields refer to a list of distinct results by index. */
 const encodeCheck = ({ target, history, ...facts }: CheckFacts) => {
@@ -331,7 +344,8 @@ export const beginFile = (state: RecordedConsoleState) => {
   let memory = encodeMemory(cluster.memory);
   let { lag } = options;
 
-  const header = { format: FORMAT, version: VERSION, topology, inventory, options };
+  const recordedTopology: unknown = JSON.parse(JSON.stringify(topology, withoutCheckArguments));
+  const header = { format: FORMAT, version: VERSION, topology: recordedTopology, inventory, options };
   const initialState = {
     atMs: nowMs,
     facts: encodeFacts(facts),

@@ -1,8 +1,8 @@
 /** Builds the command line of a custom command, which the operator has defined or typed, and describes how it ended. */
 import type { CustomCommand } from '../action.ts';
 import { formatAge } from '../text/durations.ts';
-import { redact } from '../text/redact.ts';
-import { sanitiseMessage } from '../text/sanitise.ts';
+import { redactCommand } from '../text/redact.ts';
+import { sanitiseLine } from '../text/sanitise.ts';
 
 export type { CustomCommand };
 
@@ -50,19 +50,11 @@ export type CommandOutput = {
 
 const AD_HOC_NAME_CHARS = 32;
 
-/** In a command, unlike in a log, the arguments after these words are credentials, and so is a here-string. */
-const SECRET_ARGUMENTS =
-  /((?:\s(?:\w{0,20}auth|requirepass|\w{0,20}password|add_user|unseal|login)|\bhtpasswd)\s+|<<<\s*)(?:'[^']*'|"[^"]*"|[^;|&])+/giu;
-
-/** Hides the secrets in a typed line. This must happen before the line is quoted, which would disguise them. */
-export const maskedLine = (line: string): string =>
-  redact(line, line.length).replaceAll(SECRET_ARGUMENTS, '$1***');
-
 /** Returns the command for a typed line. Plans and audit records are built from `run`, so its secrets are masked. */
 export const adHocCommand = (line: string): CustomCommand => ({
-  name: `\`${sanitiseMessage(maskedLine(line), AD_HOC_NAME_CHARS)}\``,
+  name: `\`${sanitiseLine(redactCommand(line), AD_HOC_NAME_CHARS)}\``,
   services: [],
-  run: ['sh', '-c', maskedLine(line)],
+  run: ['sh', '-c', redactCommand(line)],
   changes: true,
   oneNode: false,
   reboots: false,

@@ -1,6 +1,7 @@
 /**
- * Masks tokens that have no name, but look random. Only text with mixed case counts. Hashes, UUIDs, container IDs, Nix
- * store paths and pod names are just as random, but have one case, and an operator needs them.
+ * Masks tokens that have no name, but look random. In text that is only viewed, a token must have mixed case: hashes
+ * and the IDs of containers and requests are just as random, but have one case, and an operator needs them. In text
+ * that may be stored, such an ID stays only if its label, its path or its form shows that it is one.
  */
 
 /** A token in base64 may begin with a slash, but hardly with one of these. */
@@ -57,4 +58,57 @@ export const redactRandom = (text: string): string =>
     if (!hasMixedCase(candidate) || SYSTEM_FOLDER.test(candidate)) return candidate;
     const isPublic = PUBLIC_LABEL.test(text.slice(Math.max(0, offset - LABEL_CHARS), offset));
     return isPublic ? candidate : maskParts(candidate);
+  });
+
+/** The pairs of letters that make up 96 % of those in the words of logs and manuals, but only half of all pairs. */
+const COMMON_PAIR =
+  /a[bcdfgiklmnprstuvwxy]|b[abcefhilorsuy]|c[acehikloprstuy]|d[abdegilmnorsuy]|e[abcdefgilmnopqrstuvwxyz]|f[aefiklorstu]|g[aehiklnorsu]|h[abefiortu]|i[abcdefgklmnoprstvxz]|j[eou]|k[bdegiknostuz]|l[adefiklostuy]|m[abdeimopsu]|n[abcdefgiklmnoprstuvy]|o[abcdefgiklmnoprstuvwx]|p[acdeghilmoprstu]|q[aklu]|r[abcdefgiklmnoprstuvwy]|s[acdeghiklmnopqstuwy]|t[acdefhilmopqrstuwy]|u[abcdefgiklmnoprstz]|v[aeio]|w[aehinors]|x[cefipt]|y[emnpst]|z[aek]/u;
+/** The first character of a pair that names have: common letters, digits, the joint in `poolSize`, or a repeat. */
+const USUAL_PAIR = new RegExp(
+  String.raw`(?=${COMMON_PAIR.source}|${COMMON_PAIR.source.toUpperCase()}|[A-Z][aeiouhlrty]|\d\d|[a-z\d][A-Z][a-z]{2}|(?<=[a-z]{2})[a-z][A-Z][a-z]|(.)\1).`,
+  'gu',
+);
+/** More than half of the pairs in a random text are unusual, and about a tenth of those in a name. */
+const UNUSUAL_SHARE = 0.33;
+/** A shorter text has too few pairs to tell. */
+const MIN_JUDGED_CHARS = 10;
+
+/** Whether letters and digits follow each other as they do not in words, names and numbers. */
+export const looksRandom = (run: string): boolean =>
+  run.length >= MIN_JUDGED_CHARS && 1 - countOf(run, USUAL_PAIR) / (run.length - 1) >= UNUSUAL_SHARE;
+
+/** The parts of UUIDs and pod names, and the queue IDs of mail servers, are shorter. */
+const RUN_CHARS = 16;
+/** The IDs of etcd's members and of GPG keys, and memory addresses, have 16 digits. */
+const HEX_CHARS = 20;
+const WORD_WITH_RUN = new RegExp(String.raw`(?<![\w+/.@-])[\w+/.@-]{${RUN_CHARS},}`, 'gu');
+const RUN = new RegExp(String.raw`[A-Za-z\d]{${RUN_CHARS},}`, 'gu');
+/** The `+` and `/` of base64 divide one token into several runs, whereas a path has plain segments. */
+const BASE64 = /^[A-Za-z\d+/]+$/u;
+const PLAIN_SEGMENT = /(?:^|\/)(?:[a-z]{3,30}|v\d)(?:\/|$)/u;
+const HEX = /^(?:0x)?([\da-f]+)$/iu;
+/** The name of a file or a unit, or a number that is padded, as in the name of a WAL segment. */
+const NAMED_THING =
+  /\.(?:service|scope|slice|mount|socket|timer|device|log|conf|json|ya?ml|db|sql|so|js|css|py|php|jar|gz|tmp|pid|sock|lock)\.?$|0{6}/u;
+/** These words name what an ID with one case identifies. */
+const ID_LABEL =
+  /(?:container(?: [a-z]{3,10})?|sandbox|image|layer|commit|revision|version|build|release|cluster|member|node|volume|snapshot|job|task|trace|request|invocation|replid2?|\bids?(?: is| are| to)?|md5)[\\"':= ([#]{1,10}$/iu;
+const ID_LABEL_CHARS = 28;
+
+const isRandomRun = (run: string): boolean => {
+  const digits = HEX.exec(run)?.[1];
+  return digits === undefined ? looksRandom(run) : digits.length >= HEX_CHARS && /[a-f]/iu.test(digits);
+};
+
+/** Masks the long runs of letters and digits that look random, whatever their case. */
+export const redactRandomRuns = (text: string): string =>
+  text.replace(WORD_WITH_RUN, (word, offset: number) => {
+    const redacted = word.replace(RUN, (run) => (isRandomRun(run) ? '***' : run));
+    if (redacted === word) return word;
+    const before = text.slice(Math.max(0, offset - ID_LABEL_CHARS), offset);
+    const isPublic =
+      [SYSTEM_FOLDER, PUBLIC_FORMAT, NAMED_THING].some((pattern) => pattern.test(word)) ||
+      [PUBLIC_LABEL, ID_LABEL].some((pattern) => pattern.test(before));
+    if (isPublic) return word;
+    return BASE64.test(word) && !PLAIN_SEGMENT.test(word) ? '***' : redacted;
   });

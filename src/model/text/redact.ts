@@ -2,8 +2,14 @@
  * Replaces the credentials in a text from a node with `***`. A credential is recognised by its position, by the name
  * before it, or by its randomness. Each pattern consumes what it has scanned or has a bounded length, so the time is
  * linear.
+ *
+ * `redact` masks what is recognised as a credential, and is for text that is only viewed, such as a log. No list of
+ * credentials is complete, so `redactForStorage` also masks what merely may be one. All text that can reach a finding,
+ * an event or an action gets that, and thereby every recording, report, notification and audit record.
  */
-import { redactRandom } from './random-tokens.ts';
+import { redactCommandLine } from './command-line.ts';
+import { redactAfterWords } from './credential-words.ts';
+import { redactRandom, redactRandomRuns } from './random-tokens.ts';
 import { redactNamed } from './secret-names.ts';
 
 /**
@@ -83,12 +89,47 @@ const LOOKAHEAD_CHARS = 4096;
 const applyRules = (text: string, { hint, patterns }: Rules): string =>
   hint.test(text) ? patterns.reduce((redacted, pattern) => redacted.replace(pattern, '$1***'), text) : text;
 
-/**
- * Like `redact`, but keeps a random value that has no name. Use it for a value that is compared, such as a leader's ID.
- */
-export const redactByContext = (text: string, keptChars: number): string =>
+const redactByContext = (text: string, keptChars: number): string =>
   redactNamed(BY_POSITION.reduce(applyRules, text.slice(0, keptChars + LOOKAHEAD_CHARS)));
 
 /** Redacts the text, and truncates it to `keptChars` plus `LOOKAHEAD_CHARS`. */
 export const redact = (text: string, keptChars: number): string =>
   redactRandom(redactByContext(text, keptChars));
+
+/** The query of a URL, with or without its host. It may also follow a `#`, as the tokens of OAuth do. */
+const QUERY = /\?(?<=\/[^\s"?]{0,200}\?)[\w%][^\s"'<>]*|[?#](?<=\w.)[\w.%[\]-]{1,64}=[^\s"'<>]*/gu;
+const QUERY_END = /[.,:;)\]\\]{0,4}$/u;
+const PARAMETER_NAME = /^(?:amp;)?[\w.%[\]-]{1,64}=/u;
+
+const redactQuery = (query: string): string => {
+  const end = QUERY_END.exec(query.slice(-4))?.[0] ?? '';
+  const parameters = query.slice(1, query.length - end.length).split('&');
+  const masked = parameters.map((one) => one && `${PARAMETER_NAME.exec(one)?.[0] ?? ''}***`);
+  return `${query[0]}${masked.join('&')}${end}`;
+};
+
+/** A command that sudo, cron, systemd-run, Node or Python quotes. */
+const QUOTED_COMMAND =
+  /(\bCOMMAND=|\bCommand failed: |\brun-\w{1,40}\.(?:service|scope) - (?=\/))(.+)|(\bCMD \(|\bCommand '\[?)((?:(?!\]?' (?:returned|timed out|died)|\)$).)+)/gmu;
+/** A shell prints "Command 'foo' not found". */
+const ONLY_PROGRAM = /^[\w./-]{1,100}' /u;
+
+const redactQuotedCommands = (text: string): string =>
+  text.replace(QUOTED_COMMAND, (match, ...groups: (string | undefined)[]) => {
+    const [before = '', command = ''] = groups.slice(0, 4).filter((group) => group !== undefined);
+    return ONLY_PROGRAM.test(command) ? match : before + redactCommandLine(command);
+  });
+
+/** Like `redactForStorage`, but keeps a random value that has no name. Use it for a value that is compared. */
+export const redactComparedValue = (text: string, keptChars: number): string =>
+  redactAfterWords(redactQuotedCommands(redactByContext(text, keptChars)).replace(QUERY, redactQuery));
+
+/**
+ * Like `redact`, and also masks the arguments of a quoted command, the values in query strings, what follows a word for
+ * a credential, and random text of any case.
+ */
+export const redactForStorage = (text: string, keptChars: number): string =>
+  redactRandomRuns(redactRandom(redactComparedValue(text, keptChars)));
+
+/** Redacts a line for a shell. This must happen before the line is quoted, which would disguise its words. */
+export const redactCommand = (line: string): string => redactForStorage(redactCommandLine(line), Infinity);

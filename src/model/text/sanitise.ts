@@ -2,7 +2,7 @@
  * Makes text from nodes safe to store and to draw. Nothing else does, so call it once wherever text enters: health
  * bodies, headers, certificates, ssh stderr, journal lines, DNS answers.
  */
-import { redact } from './redact.ts';
+import { redact, redactForStorage } from './redact.ts';
 
 /**
  * Sequences with a payload (OSC, DCS, SOS, PM, APC), up to BEL or ST. An unclosed one hides the text up to the next
@@ -54,8 +54,13 @@ export const sanitiseBlock = (text: string, maxChars = 4096): string => {
   return truncate(lines.replace(CONTROL_BUT_LINES, PLACEHOLDER), maxChars);
 };
 
-/** Like `sanitiseLine`, and redacts credentials. Use it for the output of programs on a node, such as a log line. */
-export const sanitiseMessage = (text: string, max: number): string => sanitiseLine(redact(text, max), max);
+/** Like `sanitiseLine`, and makes the text fit for storage. Use it for the output of a program, such as a log line. */
+export const sanitiseMessage = (text: string, max: number): string =>
+  sanitiseLine(redactForStorage(text, max), max);
 
-/** Like `sanitiseBlock`, and redacts credentials. Use it for the answer to a check. */
-export const sanitiseOutput = (text: string, max: number): string => sanitiseBlock(redact(text, max), max);
+/** Like `sanitiseBlock`, and makes the text fit for storage. Use it for the answer to a check. */
+export const sanitiseOutput = (text: string, max: number): string =>
+  sanitiseBlock(redactForStorage(text, max), max);
+
+/** Like `sanitiseMessage`, but masks only recognised credentials. The line must never reach a fact or an action. */
+export const sanitiseForViewing = (text: string, max: number): string => sanitiseLine(redact(text, max), max);

@@ -1,7 +1,8 @@
 /** Masks the value that follows a name such as `password`, in the syntax of shells, configuration files and dumps. */
 import { SYSTEM_FOLDER } from './random-tokens.ts';
 
-const KEY_KINDS = 'api|access|secret|private|encryption|signing|master|account|preshared|licen[cs]e|auth';
+export const KEY_KINDS =
+  'api|access|secret|private|encryption|signing|master|account|preshared|licen[cs]e|auth';
 const SECRET_KEYWORDS = [
   'pass(?:word|wd|phrase)|(?:[_.&?-]|store|key|require)pass|pwd|secret|token',
   String.raw`\bpw(?==)|\b(?:pass|credentials?)(?=["']: ?["'])`,
@@ -53,7 +54,7 @@ const PROSE =
   /(?<=[a-z] |[/(][\w.-]{0,40})(?:[\w-]+: |passwd:)(?:[a-z]{1,15}|\d{1,3}|x509)[.,:;)]*(?![^\s"'])|[\w-]+: ?(?:[a-z']{1,15}:? [a-z]+(?![\w=:])|\/[a-z]{1,9}\/)|PWD=\//iuy;
 /** Matches at a name that is followed by an error: `Post "https://host/token": EOF`, "token: ExpiredError". */
 const ERROR =
-  /(?<=:\/\/[^\s"]{1,200})[\w-]{1,40}\\?": (?!\\?["'])|[\w-]{1,40}: [A-Z][A-Za-z]{1,60}(?:Error|Exception)\b/uy;
+  /(?<=:\/\/[^\s"]{1,200})[\w-]{1,40}\\?": (?!\\?["'])|[\w-]{1,40}: (?:[A-Z][A-Za-z]{1,60}(?:Error|Exception)\b|[A-Z]{2,10}-?\d{3,8}: )/uy;
 /** Matches at the name in an option that takes no value, such as `--no-ask-password`. */
 const SWITCH = /(?<=-(?:no|ask|skip)-?)[a-z-]{1,20} /uy;
 
@@ -73,9 +74,3 @@ const maskValues = (text: string, pattern: RegExp): string =>
 
 export const redactNamed = (text: string): string =>
   HINT.test(text) ? NAMED_VALUE_PATTERNS.reduce(maskValues, text) : text;
-
-const FIELD_NAME = new RegExp(`${SECRET_NAME}$`, 'iu');
-
-/** Whether a field of a parsed document holds a secret, evaluated by its name. */
-export const isSecretField = (name: string, value: string): boolean =>
-  FIELD_NAME.test(name) && isSecret(value);

@@ -1,11 +1,13 @@
 /** Runs the command of a check on its node, as the ssh user, and compares the result with what the check expects. */
 
+import { isClaim } from '../../facts/fold-facts.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { type Check, COMMAND_TIMEOUT_MS, type TextResponse } from '../../model/checks/kinds.ts';
 import { parseJson } from '../../model/json.ts';
 import type { ProbeResult } from '../../model/observation.ts';
-import { sanitiseMessage, sanitiseOutput } from '../../model/text/sanitise.ts';
-import { remoteSequence, withKillTimeout } from '../../model/text/shell-quote.ts';
+import { redact, redactCommand, redactComparedValue, redactForStorage } from '../../model/text/redact.ts';
+import { sanitiseBlock, sanitiseMessage } from '../../model/text/sanitise.ts';
+import { remoteCommand, remoteSequence, withKillTimeout } from '../../model/text/shell-quote.ts';
 import type { ScheduleOverrides } from '../../model/topology.ts';
 import type { RunResult, SshConnection } from '../ssh/types.ts';
 import { failedOutcome, type ProbeOutcome, probeFailure, readOrFail } from './failure.ts';
@@ -62,6 +64,15 @@ const fieldValuesIn = ({ fields }: Spec, stdout: string): TextResponse['json'] =
     : undefined;
 };
 
+/** A claim keeps its random IDs, because two different claims would be equal without them. */
+const bodyOf = (lines: readonly string[]): string => {
+  // A private key has several lines.
+  const redactedLines = redact(lines.join('\n'), BODY_KEPT_CHARS)
+    .split('\n')
+    .map((line) => (isClaim(line) ? redactComparedValue : redactForStorage)(line, BODY_KEPT_CHARS));
+  return sanitiseBlock(redactedLines.join('\n'), BODY_KEPT_CHARS);
+};
+
 /** Compares the exit code and the output of a command that has ended by itself. */
 export const readCommand = (
   spec: Spec,
@@ -79,7 +90,7 @@ export const readCommand = (
   };
   const failureLine = spec.fails === undefined ? undefined : lineWith(spec.fails);
   const json = fieldValuesIn(spec, stdout);
-  const body = sanitiseOutput(lines.join('\n'), BODY_KEPT_CHARS);
+  const body = bodyOf(lines);
   const response: TextResponse = { kind: 'text', body, ...(json && { json }) };
   if (!spec.exit.includes(exit)) {
     // Programs print the conclusion of an error last. An indented line only continues the line before it.
@@ -135,6 +146,7 @@ export const probeCommand = async (
   const result = await connection?.runLine(line, {
     timeoutMs: timeoutMs + SSH_OVERHEAD_MS,
     signal,
+    loggedLine: redactCommand(remoteCommand(spec.run)),
     maxBytes: spec.fields.length > 0 ? MAX_BYTES.withFields : MAX_BYTES.text,
   });
   if (result === undefined)

@@ -13,9 +13,8 @@ import { acceptsStatus, type Check, type HttpCheckResponse } from '../../model/c
 import type { BackendServer } from '../../model/checks/response-schema.ts';
 import { isJsonObject, parseJson } from '../../model/json.ts';
 import { shortList } from '../../model/text/phrases.ts';
-import { redactByContext } from '../../model/text/redact.ts';
+import { redactComparedValue, redactForStorage } from '../../model/text/redact.ts';
 import { sanitiseLine, sanitiseMessage, sanitiseOutput } from '../../model/text/sanitise.ts';
-import { isSecretField } from '../../model/text/secret-names.ts';
 import { type ProbeFailure, probeFailure } from './failure.ts';
 import { readHealthPage } from './health-page.ts';
 import { displayedSamples, firstSampleValue, type Sample, samplesOf } from './metrics-text.ts';
@@ -50,12 +49,22 @@ const MAX_FILTERED_LINES = 100;
 
 const utf8 = new TextDecoder('utf-8');
 
+/** Two words in a row distinguish a message from an ID, or from a list of them. */
+const SENTENCE = /\b[A-Za-z]{2,20}:? [a-z]{2,20}\b/u;
+
 /** Sanitises a field that the check names. Random IDs are kept, because the field is compared between nodes. */
 const sanitiseCheckedField = (text: string): string =>
-  sanitiseLine(redactByContext(text, FIELD_CHARS), FIELD_CHARS);
+  SENTENCE.test(text.slice(0, FIELD_CHARS))
+    ? sanitiseMessage(text, FIELD_CHARS)
+    : sanitiseLine(redactComparedValue(text, FIELD_CHARS), FIELD_CHARS);
 
-const sanitiseOtherField = (name: string, text: string): string =>
-  isSecretField(name, text) ? '***' : sanitiseMessage(text, FIELD_CHARS);
+/** The value is redacted behind its name, which may announce a secret or an ID. */
+const sanitiseOtherField = (name: string, text: string): string => {
+  const label = `"${name}":"`;
+  const pair = redactForStorage(label + text, label.length + FIELD_CHARS);
+  const isMasked = !pair.startsWith(label) || pair.startsWith(`${label}***`);
+  return isMasked ? '***' : sanitiseLine(pair.slice(label.length), FIELD_CHARS);
+};
 
 /**
  * Returns a sanitised scalar; undefined for an object or array. `uncheckedName` is the name of the field, if the check

@@ -88,7 +88,7 @@ export const readFiles = async (
   const parts = results.map(({ range, content }) => ({
     range,
     content,
-    entries: fileEntries(range.file, content.text),
+    entries: fileEntries(range.file, content.text, { isForViewer }),
   }));
   const { new: newParts = [], first: firstParts = [] } = Object.groupBy(parts, ({ range }) =>
     range.age === 'new' ? 'new' : 'first',
@@ -135,8 +135,9 @@ export const searchFiles = async (shell: NodeShell, owners: LogOwners, pattern: 
   const result =
     files.length === 0 ? undefined : await shell.run(['timeout', '-s', 'TERM', '20', 'sh', '-c', ...args]);
   const [, ...matches] = splitAtMarkers(result?.ok ? result.stdout : '', ['file']);
-  const endsWithLastLine = false;
-  const byFile = files.map((file, index) => fileEntries(file, matches[index]?.lines ?? [], endsWithLastLine));
+  const byFile = files.map((file, index) =>
+    fileEntries(file, matches[index]?.lines ?? [], { isEnd: false, isForViewer: true }),
+  );
   const entries = byFile.flat();
   const hasFailed =
     listing === undefined ||

@@ -6,7 +6,7 @@
 
 import type { NodeActivity, OpenPort, ProcessInfo, Throughput } from '../../model/activity.ts';
 import { groupsOf } from '../../model/collections.ts';
-import { sanitiseLine, sanitiseMessage } from '../../model/text/sanitise.ts';
+import { sanitiseForViewing, sanitiseLine } from '../../model/text/sanitise.ts';
 import { linesOf } from '../collect/parts.ts';
 import type { NodeShell } from '../collect/shell.ts';
 import { LISTENING_COMMAND, parseSocketTable, type SocketRow, socketsIn } from '../sockets/sockets.ts';
@@ -40,7 +40,7 @@ const parseProcess = (line: string): ProcessInfo | [] => {
     state,
     bytes: Number(kib) * 1024,
     unit: owner,
-    command: sanitiseMessage(command, 400),
+    command: sanitiseForViewing(command, 400),
   };
 };
 

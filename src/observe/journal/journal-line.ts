@@ -6,7 +6,7 @@ import { type JournalRecord, numberOf, parseRecord } from '../../logs/journal-re
 import { INFO, type LogEntry, TEXT_CHARS } from '../../logs/log-types.ts';
 import { exceptionIn } from '../../logs/records.ts';
 import type { LogLine } from '../../model/observation.ts';
-import { sanitiseLine, sanitiseMessage } from '../../model/text/sanitise.ts';
+import { sanitiseForViewing, sanitiseLine, sanitiseMessage } from '../../model/text/sanitise.ts';
 import { type UnitSet, userUnit } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
 
@@ -133,7 +133,9 @@ export const entryOf = (
   const owner = ownerOf(fields, units);
   const fullText = (owner && textOf(fields.MESSAGE)?.replace(COLOUR, '')) ?? '';
   // An entry may hold a whole stack trace, whose exception the cut would remove.
-  const text = sanitiseMessage((!isForLogView && exceptionIn(fullText)) || fullText, textChars);
+  const text = isForLogView
+    ? sanitiseForViewing(fullText, textChars)
+    : sanitiseMessage(exceptionIn(fullText) || fullText, textChars);
   if (!owner || !text) return undefined;
   const { unit, from } = owner;
   const invocation = owner.invocation && sanitiseLine(owner.invocation, ID_CHARS);

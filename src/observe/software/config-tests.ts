@@ -8,8 +8,7 @@ import type { Plan } from '../../model/action.ts';
 import { isBuiltInReboot } from '../../model/actions/custom-command.ts';
 import type { ConfigTest, ConfigTestResult } from '../../model/config-test.ts';
 import { changedUnits, changesOfKind } from '../../model/planned-change.ts';
-import { redact } from '../../model/text/redact.ts';
-import { sanitiseLine } from '../../model/text/sanitise.ts';
+import { sanitiseMessage } from '../../model/text/sanitise.ts';
 import { serviceByUnit } from '../../model/topology/graph.ts';
 import { isSystemUnit } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
@@ -74,7 +73,7 @@ export const configurationError = (output: string): string | undefined => {
   );
   // Apache names the place in one line, and the mistake in the next.
   const error = lines.slice(index, index + (lines[index]?.endsWith(':') ? 2 : 1)).join(' ');
-  return sanitiseLine(redact(error.replace(PREFIX, ''), ERROR_CHARS), ERROR_CHARS) || undefined;
+  return sanitiseMessage(error.replace(PREFIX, ''), ERROR_CHARS) || undefined;
 };
 
 /** Resolves with the command of a running unit, or with why its test cannot use that. */

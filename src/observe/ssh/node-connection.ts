@@ -233,7 +233,7 @@ export const createSshConnection = (deps: SshConnectionDeps): ManagedSshConnecti
     sharedCommands += 1;
     try {
       const result = await connection.runShared(line, limitsOf(options, timeoutMs));
-      return result && logged(line, await classify(attempt, result));
+      return result && logged(options.loggedLine ?? line, await classify(attempt, result));
     } finally {
       sharedCommands -= 1;
     }
@@ -255,7 +255,7 @@ export const createSshConnection = (deps: SshConnectionDeps): ManagedSshConnecti
   ): Promise<RunResult> => {
     for (;;) {
       const sessionLimit = login.connection()?.sessionLimit;
-      const result = logged(line, await runOnce(line, remainingMs(), options));
+      const result = logged(options.loggedLine ?? line, await runOnce(line, remainingMs(), options));
       const isRefused = !result.ok && result.failure.kind === 'busy';
       const isCancelled = closing.signal.aborted || options.signal?.aborted === true;
       if (!isRefused || isCancelled) return result;

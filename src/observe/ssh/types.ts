@@ -40,6 +40,8 @@ export type RunOptions = {
   readonly endsWhenFull?: boolean;
   /** Written to the command's stdin, which is empty by default. For secrets: it appears in no argument. */
   readonly input?: string;
+  /** Replaces the line in the debug log, if its arguments may hold a secret. */
+  readonly loggedLine?: string;
   /** Marks a short, read-only command. Where the node allows it, all such commands share one session. */
   readonly isShared?: boolean;
 };

@@ -6,8 +6,8 @@ import { createHash } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import { systemClock } from '../../../src/lib/clock.ts';
 import { fileEntries } from '../../../src/logs/file-lines.ts';
-import { redact } from '../../../src/model/text/redact.ts';
-import { sanitiseMessage } from '../../../src/model/text/sanitise.ts';
+import { redact, redactForStorage } from '../../../src/model/text/redact.ts';
+import { sanitiseForViewing, sanitiseMessage } from '../../../src/model/text/sanitise.ts';
 import { readCommand } from '../../../src/observe/checks/command.ts';
 import { lineValues, scalarFields } from '../../../src/observe/checks/http-response.ts';
 import type { NodeShell } from '../../../src/observe/collect/shell.ts';
@@ -17,7 +17,7 @@ import { parseShow } from '../../../src/observe/systemd/unit-facts.ts';
 import { readUnitList } from '../../../src/observe/systemd/unit-list.ts';
 import { NAMED_FORMS, UNNAMED_FORMS } from './secret-forms.ts';
 
-const redacted = (text: string): string => sanitiseMessage(text, 2000);
+const redacted = (text: string): string => sanitiseForViewing(text, 2000);
 
 /** 64 bytes that look random, and are the same in each run. */
 const bytesOf = (seed: number): Buffer => createHash('sha512').update(String(seed)).digest();
@@ -151,6 +151,8 @@ it.each([
   `request_id=${TOKEN} server_uid ${TOKEN} {"traceId":"${TOKEN}"}`,
 ])('masks nothing in the harmless line "%s"', (line) => {
   expect(redacted(line)).toBe(line);
+  // Without a label, such an ID could be a key.
+  if (!line.startsWith('Worker')) expect(sanitiseMessage(line, 2000)).toBe(line);
 });
 
 it('leaks no part of a credential, wherever the line is truncated', () => {
@@ -180,8 +182,15 @@ it.each([
   'authorization: a',
   'curl -u ',
   '-BEGIN PRIVATE KEY-----a',
+  'password is ',
+  'key "',
+  '/?',
+  'a?a=',
+  "Command '",
+  'CMD (sudo ',
+  'COMMAND=sh -c "',
 ])('redacts a megabyte of repeated %s without hanging', (part) => {
-  expect(redact(part.repeat(1_000_000 / part.length), Infinity)).not.toBe('');
+  expect(redactForStorage(part.repeat(1_000_000 / part.length), Infinity)).not.toBe('');
 });
 
 describe('a password in a URL', () => {

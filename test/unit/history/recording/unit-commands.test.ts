@@ -46,3 +46,20 @@ it('records a new ordinary line without its quoted values and addresses', () => 
   const { lines } = beginFile({ ...initialState({ ...world, mode, timeZone: 'UTC' }), facts: world.facts });
   expect(lines).toContain('held to=*** for *** on *** subject ***');
 });
+
+it('records the commands and the lines of checks without their arguments', () => {
+  const world = worldWithNodes();
+  const checks = [
+    { id: 'share', kind: 'command', run: ['smbclient', '-U', 'backup%hunter2'] },
+    { id: 'login', kind: 'line', send: ['AUTH hunter2', 'PING'] },
+  ];
+  const mode = { readOnly: false, source: 'live' } as const;
+  const state = initialState({ ...world, mode, timeZone: 'UTC' });
+  const services = state.topology.services.map((service) => ({ ...service, checks }));
+  const { lines } = beginFile({
+    ...state,
+    topology: { ...state.topology, services } as typeof state.topology,
+  });
+  expect(lines).toContain('"run":["smbclient","-U","***"]');
+  expect(lines).toContain('"send":["AUTH ***","PING"]');
+});
