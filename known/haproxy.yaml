@@ -18,6 +18,8 @@ configTest:
   options: [-f, -C, -L]
   # A list of files follows.
   unless: ' -- '
+  # A variable is expanded only between double quotes, and in a condition.
+  variables: { pattern: '^[^#]*("[^"]*[$][{A-Za-z_]|defined[(])' }
   packaged: { haproxy: /usr/sbin/haproxy -c -f /etc/haproxy/haproxy.cfg }
 checks:
   # A page, a redirect or a refusal proves that the server works. The other answers, 500 to 504, mean that it does

@@ -12,6 +12,7 @@ configTest:
   # The test creates the error log, and writes to it.
   args: [-t]
   options: [-y, --fpm-config, -c, -p, --prefix]
+  variables: { pattern: '^[^;]*[$][{]', folders: [/etc/php, /etc/php-fpm.d] }
   packaged:
     php7.4-fpm: /usr/sbin/php-fpm7.4 -t --fpm-config /etc/php/7.4/fpm/php-fpm.conf
     php8.0-fpm: /usr/sbin/php-fpm8.0 -t --fpm-config /etc/php/8.0/fpm/php-fpm.conf

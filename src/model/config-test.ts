@@ -16,6 +16,13 @@ export const configTestBlock = ({ text, block }: ValueSchemas, pattern: TextSche
     unless: pattern.exactOptional(),
     /** The test changes nothing on the node, so it may run before the confirmation and in a dry run. */
     onlyReads: z.boolean().exactOptional(),
+    /** For a program that expands the variables of its environment in its configuration, which the test lacks. */
+    variables: block({
+      /** Matches a line that uses a variable, as an extended regular expression of grep. */
+      pattern: text,
+      /** The folders to search, in addition to the paths among the `options`. */
+      folders: z.array(text).exactOptional(),
+    }).exactOptional(),
     /** By the name of the unit: the command that results for Debian's package, which the sudoers files allow. */
     packaged: z.record(z.string(), text).exactOptional(),
   });
@@ -31,6 +38,10 @@ export const configTestResultSchema = z.object({
   state: z.enum(['passed', 'failed', 'not-run', 'pending']),
   /** The command that has passed or is pending, the program's error with its file and line, or why it did not run. */
   detail: z.string(),
+  /** The test has failed for want of the unit's environment, or for a real mistake. The state is `not-run`. */
+  mayHaveError: z.literal(true).optional(),
+  /** The files name another account than that of the running workers, which would lose their temporary folders. */
+  changedAccount: z.object({ running: z.string(), configured: z.string() }).optional(),
   /** Only for a `pending` test: the command as it will be sent. */
   argv: z.array(z.string()).optional(),
 });

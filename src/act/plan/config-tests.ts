@@ -6,6 +6,7 @@ import type { ConfigTestResult } from '../../model/config-test.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { unitOn } from '../../model/lookup.ts';
 import { changesOfKind, type PlannedChange, type UnitChange } from '../../model/planned-change.ts';
+import { serviceByUnit } from '../../model/topology/graph.ts';
 import { isUp } from '../../model/unit-state.ts';
 
 /** Returns the result for the files that the change would apply; undefined if the unit's present run has none. */
@@ -32,4 +33,24 @@ export const configTestRefusals = (cluster: Cluster, changes: readonly PlannedCh
   changesOfKind(changes, 'restart', 'reload').flatMap((change) => {
     const result = change.origin === 'reboot' ? undefined : configTestOf(cluster, change);
     return result?.state === 'failed' ? configTestProblem(change.node, result) : [];
+  });
+
+/** Warns of files that may be wrong, and of files that harm the running program as soon as it reads them. */
+export const configTestHazards = ({
+  cluster,
+  changes,
+}: {
+  readonly cluster: Cluster;
+  readonly changes: readonly PlannedChange[];
+}): readonly string[] =>
+  changesOfKind(changes, 'restart', 'reload').flatMap((change) => {
+    const { changedAccount, mayHaveError } = configTestOf(cluster, change) ?? {};
+    const subject = `${unitLabel(change.unit)} on ${change.node}`;
+    if (changedAccount)
+      return `${subject} runs as ${changedAccount.running}, but its configuration now has the user ${changedAccount.configured}: even a failed test or reload takes the temporary folders from its workers, and large requests then fail`;
+    const survivesError =
+      change.kind === 'reload' && serviceByUnit(cluster.topology, change.unit)?.keepsOldConfiguration;
+    return mayHaveError && !survivesError
+      ? `${subject} may not start again: its configuration test fails, perhaps only for want of its environment variables`
+      : [];
   });

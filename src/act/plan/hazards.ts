@@ -30,6 +30,7 @@ import { forgottenDrainHazards } from './balancer-reload.ts';
 import { changedInstances } from './changed-instances.ts';
 import type { ChangeSet } from './changes.ts';
 import { managedHazards } from './cluster-manager-hazards.ts';
+import { configTestHazards } from './config-tests.ts';
 import { drainsOf, undrainHazards, vanishedDrainHazards } from './drains.ts';
 import { endedRuns, erasedFileHazards } from './erased-files.ts';
 import { createDownPredicate } from './forecast.ts';
@@ -287,6 +288,7 @@ const HAZARD_FINDERS: readonly ((input: HazardInput) => readonly string[])[] = [
   probableGroupHazards,
   groupCheckHazards,
   changedFileHazards,
+  configTestHazards,
   forgottenDrainHazards,
   undrainHazards,
   vanishedDrainHazards,

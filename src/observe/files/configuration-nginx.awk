@@ -1,9 +1,10 @@
 # The syntax of nginx, OpenResty and Angie. See configuration.awk. Escapes such as \t are left in the words.
 
-function start(   built, name, prefix, main) {
+function start(   built, isBuildKnown, name, prefix, main) {
   readUnit("^(nginx|nginx-debug|openresty|angie|angie-debug|angie-nodebug)$");
   built = compiled("configure arguments:[ -~]*");
-  if (built == "") {
+  isBuildKnown = built != "";
+  if (!isBuildKnown) {
     name = baseName(executable) ~ /^angie/ ? "angie" : "nginx";
     built = " --prefix=/usr/share/" name " --conf-path=/etc/" name "/" name ".conf";
     built = built " --http-log-path=/var/log/" name "/access.log --error-log-path=/var/log/" name "/error.log";
@@ -16,6 +17,7 @@ function start(   built, name, prefix, main) {
   print "prefix" field(prefix);
   print "default_access_log" field(setting(built, " --http-log-path=", "logs/access.log"));
   print "default_error_log" field(setting(built, " --error-log-path=", "logs/error.log"));
+  print "default_user" field(setting(built, " --user=", isBuildKnown ? "nobody" : ""));
   readFiles(main);
 }
 
@@ -23,6 +25,7 @@ function start(   built, name, prefix, main) {
 function directive(   name) {
   name = word[1];
   if (name == "include") readFiles(absolute(word[2], includeFolder), word[2] ~ /[*?[]/);
+  else if (name == "user") print name field(word[2]);
   else if (name == "log_format") print name fields(2, "^");
   else if (name == "access_log") print name field(logTarget(word[2])) logOptions();
   else if (name == "error_log") print name field(logTarget(word[2]));

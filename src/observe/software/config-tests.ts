@@ -11,12 +11,14 @@ import { changedUnits, changesOfKind } from '../../model/planned-change.ts';
 import { sanitiseMessage } from '../../model/text/sanitise.ts';
 import { serviceByUnit } from '../../model/topology/graph.ts';
 import { isSystemUnit } from '../../model/topology/service-units.ts';
-import type { UnitName } from '../../model/topology.ts';
+import type { Service, UnitName } from '../../model/topology.ts';
 import { isRunning, unitIn } from '../../model/unit-state.ts';
 import { defineCollector } from '../collect/collector.ts';
 import { type Command, linesOf } from '../collect/parts.ts';
 import type { NodeShell } from '../collect/shell.ts';
+import { readChangedAccount } from '../servers/nginx-account.ts';
 import { asRoot, type RootAccess } from '../sudo/as-root.ts';
+import { readVariableUses, type VariableUses } from './configuration-variables.ts';
 
 const TIMEOUT_MS = 20_000;
 const MAX_OUTPUT_BYTES = 64 * 1024;
@@ -29,7 +31,12 @@ const RELATIVE_PATH = /^(?:--[\w-]+=)?[\w.][\w-]*[./]/u;
 const EXEC_START = /^ExecStart=\{ path=(\/\S+) ; argv\[\]=(.*) ; ignore_errors=/u;
 
 /** How a unit starts its program. `line` may be the title of its process, and then has other words too. */
-export type UnitCommand = { readonly unit: UnitName; readonly path: string; readonly line: string };
+export type UnitCommand = {
+  readonly unit: UnitName;
+  readonly path: string;
+  readonly line: string;
+  readonly mainPid?: string | undefined;
+};
 
 /** Returns the `options` among the words, each with its value. */
 const selectedOptions = (words: readonly string[], options: readonly string[]): readonly string[] =>
@@ -92,16 +99,17 @@ const readUnitCommand = async (shell: NodeShell, unit: UnitName): Promise<UnitCo
   // A test as root would create files that such a unit cannot open, or would read other files than the unit.
   if (lines.some((one) => /^(?:User=(?!root$)|RootDirectory=)./u.test(one)))
     return 'the unit has its own account or root directory';
-  if (!line.includes('$')) return { unit, path, line };
-  const pid = lines.find((one) => /^MainPID=[1-9]\d*$/u.test(one))?.slice('MainPID='.length);
+  const mainPid = lines.find((one) => /^MainPID=[1-9]\d*$/u.test(one))?.slice('MainPID='.length);
+  if (!line.includes('$')) return { unit, path, line, mainPid };
   const title =
-    pid && (await shell.lines(['ps', '-ww', '-o', 'args=', '-p', pid]))?.find((one) => one.includes(path));
+    mainPid &&
+    (await shell.lines(['ps', '-ww', '-o', 'args=', '-p', mainPid]))?.find((one) => one.includes(path));
   return title
-    ? { unit, path, line: title.slice(0, MAX_COMMAND_CHARS) }
+    ? { unit, path, line: title.slice(0, MAX_COMMAND_CHARS), mainPid }
     : "the unit's arguments are not known";
 };
 
-type Outcome = Pick<ConfigTestResult, 'state' | 'detail' | 'argv'>;
+type Outcome = Pick<ConfigTestResult, 'state' | 'detail' | 'argv' | 'mayHaveError' | 'changedAccount'>;
 
 const notRun = (detail: string): Outcome => ({ state: 'not-run', detail });
 
@@ -122,22 +130,59 @@ export const runTestCommand = async (
   return hasRun ? { state: 'failed', detail } : notRun(detail);
 };
 
+const LACKS_VARIABLES = "the test lacks the unit's environment variables";
+
+/** A failure proves nothing if the files use variables. It is explained only if its own line has one. */
+const withoutEnvironment = (failure: Outcome, { places, isComplete }: VariableUses): Outcome => {
+  if (places.length === 0 && isComplete) return failure;
+  const isExplained = places.some((place) =>
+    new RegExp(`${RegExp.escape(place)}\\b`, 'u').test(failure.detail),
+  );
+  return {
+    ...notRun(`${LACKS_VARIABLES}, and reports: ${failure.detail}`),
+    ...(!isExplained && { mayHaveError: true }),
+  };
+};
+
 const prepareOrRunTest = async (
   shell: NodeShell,
   unit: UnitName,
   test: ConfigTest,
+  command: Command,
+  access: RootAccess,
+): Promise<Outcome> => {
+  const permitted = await asRoot(shell, command, access);
+  if ('problem' in permitted) return notRun(permitted.problem);
+  const detail = command.join(' ');
+  if (!test.onlyReads) {
+    // After the confirmation, nobody could be asked whether an error is a real one.
+    const { places } = await readVariableUses(shell, unit, test, command);
+    return places.length > 0 ? notRun(LACKS_VARIABLES) : { state: 'pending', detail, argv: permitted.argv };
+  }
+  const outcome = await runTestCommand(shell, permitted);
+  if (outcome.state === 'failed')
+    return withoutEnvironment(outcome, await readVariableUses(shell, unit, test, command));
+  return outcome.state === 'passed' ? { ...outcome, detail } : outcome;
+};
+
+const testUnit = async (
+  shell: NodeShell,
+  unit: UnitName,
+  test: ConfigTest,
+  syntax: Service['proxySyntax'],
   access: RootAccess,
 ): Promise<Outcome> => {
   const unitCommand = await readUnitCommand(shell, unit);
   if (typeof unitCommand === 'string') return notRun(unitCommand);
   const command = testCommand(test, unitCommand);
   if (command === undefined) return notRun('the unit starts its program in an unusual way');
-  const permitted = await asRoot(shell, command, access);
-  if ('problem' in permitted) return notRun(permitted.problem);
-  const detail = command.join(' ');
-  if (!test.onlyReads) return { state: 'pending', detail, argv: permitted.argv };
-  const outcome = await runTestCommand(shell, permitted);
-  return outcome.state === 'passed' ? { ...outcome, detail } : outcome;
+  const { mainPid } = unitCommand;
+  // A reload changes the folders as the test does, so the accounts matter even if sudo refuses the test.
+  const [outcome, changedAccount] = await Promise.all([
+    prepareOrRunTest(shell, unit, test, command, access),
+    syntax === 'nginx' && mainPid !== undefined ? readChangedAccount(shell, unit, mainPid) : undefined,
+  ]);
+  return { ...outcome, ...(changedAccount && { changedAccount }) };
 };
 
 /** A custom command is not tested for, because it may be the one that corrects the files. */
@@ -153,12 +198,12 @@ export const configTestsCollector = defineCollector({
   read: async ({ shell, topology, snapshot, cluster, node, plans = [], rootAccess }) => {
     const results: ConfigTestResult[] = [];
     for (const unit of new Set(plans.flatMap(unitsToTest))) {
-      const test = serviceByUnit(topology, unit)?.configTest;
+      const { configTest: test, proxySyntax } = serviceByUnit(topology, unit) ?? {};
       const facts = unitIn(snapshot, unit);
       // A unit that is down has nothing to lose.
       if (test === undefined || !isRunning(facts)) continue;
       const outcome = rootAccess
-        ? await prepareOrRunTest(shell, unit, test, rootAccess)
+        ? await testUnit(shell, unit, test, proxySyntax, rootAccess)
         : notRun('the console is read-only');
       // The command is that of the old unit file, so a pass may be about other files than the next start reads.
       const isOutdated = outcome.state === 'passed' && facts?.needsReload;

@@ -36,7 +36,7 @@ it('a syntax error refuses every reload and restart with its file and line, and 
   }
 });
 
-it('nginx is tested only after the yes, and the audit log has the test', async () => {
+it('the test of nginx needs the name if it would take the folders of the workers, and is audited', async () => {
   const operator = operatorWithoutConfig();
   const folderOwner = () => sh('node02', 'stat -c %U /var/lib/nginx/body');
   // Without this line, `nginx -t` gives the temporary folders to nobody.
@@ -46,12 +46,35 @@ it('nginx is tested only after the yes, and the audit log has the test', async (
   expect(await folderOwner()).toBe('www-data');
 
   await sh('node02', "echo 'access_log /missing/access.log;' >/etc/nginx/conf.d/log.conf");
-  await operator.run('reload', 'nginx@node02', '--yes');
-  expect(operator.audit()).toMatchObject([
+  const plainYes = await operator.run('reload', 'nginx@node02', '--yes');
+  expect(plainYes.stdout).toContain('runs as www-data, but its configuration now has the user nobody');
+  expect(await folderOwner()).toBe('www-data');
+
+  await operator.run('reload', 'nginx@node02', '--confirm', 'nginx');
+  expect(operator.audit().slice(-2)).toMatchObject([
     { phase: 'intent', configTests: [{ state: 'pending', argv: ['sudo', '-n', '/usr/sbin/nginx', '-t'] }] },
     { phase: 'outcome', outcome: 'refused', message: expect.stringContaining('/missing/access.log') },
   ]);
   expect(await folderOwner()).toBe('nobody');
+});
+
+it('a configuration that takes values from the environment of its unit is not refused', async () => {
+  const operator = operatorWithoutConfig();
+  await sh(
+    'node01',
+    `echo EXTRA_ADDRESS=127.0.0.1:8099 >>/etc/default/haproxy
+    printf 'frontend extra\\n  bind "$EXTRA_ADDRESS"\\n  default_backend web\\n' >>/etc/haproxy/haproxy.cfg
+    mkdir /etc/systemd/system/php8.2-fpm.service.d
+    printf '[Service]\\nEnvironment=WORKERS=9\\n' >/etc/systemd/system/php8.2-fpm.service.d/workers.conf
+    echo 'pm.max_children = \${WORKERS}' >>/etc/php/8.2/fpm/pool.d/www.conf
+    systemctl daemon-reload && systemctl restart haproxy php8.2-fpm`,
+  );
+  await waitForStatusHeadline(operator, HEALTHY);
+  for (const unit of ['haproxy', 'php8.2-fpm']) {
+    const { exitCode, stdout } = await operator.run('reload', `${unit}@node01`, '--yes');
+    expect(stdout).toMatch(/lacks\s+the\s+unit's\s+environment/u);
+    expect(exitCode, stdout).toBe(0);
+  }
 });
 
 it('a rolling restart warns without the rights to drain, and fails no request with them', async () => {

@@ -10,6 +10,8 @@ import type { RunResult } from '../../../../src/observe/ssh/types.ts';
 import { planOn, smallCluster } from '../plan/small-cluster.ts';
 import { exited, scriptedConnection, sshFailed } from './scripted-connection.ts';
 
+const NO_VARIABLES = exited(0, { stdout: 'exit:1\n' });
+
 /** Runs the collector for a reload. The node throws if it gets a command beyond the `further` results. */
 const collect = async (name: string, path: string, ...further: RunResult[]) => {
   const cluster = smallCluster({ services: { [name]: {} }, nodes: 1 });
@@ -32,7 +34,7 @@ it.each([
   ['apache2', '/usr/sbin/apachectl'],
   ['php8.2-fpm', '/usr/sbin/php-fpm8.2'],
 ])('a plan only prepares the test of %s', async (name, path) => {
-  expect((await collect(name, path)).tests).toMatchObject([
+  expect((await collect(name, path, NO_VARIABLES)).tests).toMatchObject([
     { state: 'pending', argv: ['sudo', '-n', path, '-t'] },
   ]);
 });
@@ -40,6 +42,24 @@ it.each([
 it('a plan runs the test of HAProxy, which only reads', async () => {
   const { tests } = await collect('haproxy', '/usr/sbin/haproxy', exited(0));
   expect(tests).toMatchObject([{ state: 'passed', detail: '/usr/sbin/haproxy -c' }]);
+});
+
+it.each([
+  ['no variables', 'exit:1', { state: 'failed' }],
+  ['a variable in that line', '/etc/a.cfg:12\nexit:0', { state: 'not-run' }],
+  ['a variable in another line', '/etc/a.cfg:1\nexit:0', { state: 'not-run', mayHaveError: true }],
+  ['a file that cannot be read', 'exit:2', { state: 'not-run', mayHaveError: true }],
+])('an error of HAProxy, whose configuration has %s', async (_, stdout, expected) => {
+  const error = exited(1, { stderr: "parsing [/etc/a.cfg:12] : 'bind' expects an address" });
+  const { tests } = await collect('haproxy', '/usr/sbin/haproxy', error, exited(0, { stdout }));
+  expect(tests.map(({ state, mayHaveError }) => ({ state, mayHaveError }))).toEqual([expected]);
+  expect(tests[0]?.detail).toContain('/etc/a.cfg:12');
+});
+
+it('no test is promised for a configuration of PHP-FPM that uses the environment', async () => {
+  const places = exited(0, { stdout: '/etc/php/www.conf:3\nexit:0\n' });
+  const { tests } = await collect('php8.2-fpm', '/usr/sbin/php-fpm8.2', places);
+  expect(tests).toMatchObject([{ state: 'not-run' }]);
 });
 
 it.each([

@@ -58,7 +58,7 @@ it('records the commands and the lines of checks without their arguments', () =>
   const services = state.topology.services.map((service) => ({ ...service, checks }));
   const { lines } = beginFile({
     ...state,
-    topology: { ...state.topology, services } as typeof state.topology,
+    topology: { ...state.topology, services } as unknown as typeof state.topology,
   });
   expect(lines).toContain('"run":["smbclient","-U","***"]');
   expect(lines).toContain('"send":["AUTH ***","PING"]');
