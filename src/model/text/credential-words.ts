@@ -13,7 +13,7 @@ import { KEY_KINDS } from './secret-names.ts';
 const CREDENTIAL_WORD = new RegExp(
   [
     '(?:(?<password>pass(?:word|phrase|code)|(?<![a-z])(?:pwd|pin|otp))',
-    `(?<token>secret(?:[_-]?id)?|token|cred(?:ential)?|(?:${KEY_KINDS}|app|join|unseal)[ _.-]?key|sess(?:ion)?[ _-]?id|(?<![a-z])(?:pass(?==)|pw|psk|community))`,
+    `(?<token>secret(?:[_-]?id)?|token|cred(?:ential)?|(?:${KEY_KINDS}|app|join|unseal)[ _.-]?key|sess(?:ion)?[ _-]?id|(?<![a-z])(?:pass(?=[= ])|pw|psk|community))`,
     '(?:verification|security|recovery|reset|access|login) code',
     '(?<!pub|public[ _-]?|host[ _-]?|gpg )key|auth(?:orization)?|bearer|cookie|session|signature|salt|licen[cs]e)s?(?![a-z])',
   ].join('|'),
@@ -21,7 +21,7 @@ const CREDENTIAL_WORD = new RegExp(
 );
 
 const FILLER =
-  ' (?:is|was|has|been|now|to|value|header|provided|given|supplied|used|sent|received|entered|generated|created|issued|(?:re)?set|changed|updated|rotated|invalid|incorrect|wrong|rejected|expired|revoked|mismatch)';
+  ' (?:is|was|has|been|now|to|you|value|header|provided|given|supplied|used|sent|received|entered|generated|created|issued|(?:re)?set|changed|updated|rotated|invalid|incorrect|wrong|rejected|expired|revoked|mismatch)';
 const OWNER = String.raw` (?:for|of) (?:user |account )?(?!user\b|account\b)[^\s:=]{1,64}(?:(?:${FILLER}){1,4}|(?=:))`;
 /** Matches from the end of a credential's word to the end of the value. */
 const VALUE = new RegExp(

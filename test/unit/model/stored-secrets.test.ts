@@ -31,6 +31,8 @@ it.each([
   ['The initial password is %, please change it', 'swordfish'],
   ['A temporary password is generated for root@localhost: %', 'x7;Kp(2a'],
   ['bad passphrase: % for the backup', 'sword fish and chips'],
+  ['The password you entered (%) is too short', 'swordfish'],
+  ['cannot sign in with pass %', 'hunter22'],
   ['PIN % is wrong', '4821'],
   ['Incorrect API key provided: %.', 'key-3ax6xnjp29jd'],
   ['ACL not found for token %', UUID],
