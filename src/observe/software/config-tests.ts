@@ -139,7 +139,7 @@ const withoutEnvironment = (failure: Outcome, { places, isComplete }: VariableUs
     new RegExp(`${RegExp.escape(place)}\\b`, 'u').test(failure.detail),
   );
   return {
-    ...notRun(`${LACKS_VARIABLES}, and reports: ${failure.detail}`),
+    ...notRun(`${LACKS_VARIABLES}, and reports: ${failure.detail.replace(/\.$/u, '')}`),
     ...(!isExplained && { mayHaveError: true }),
   };
 };
