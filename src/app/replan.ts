@@ -28,9 +28,13 @@ export const replanWhileConfirming = (
     const displayedPlan = planInDialog(store.getState());
     if (displayedPlan === undefined) return;
     const startedMs = clock.activeMs();
-    const { verb, customCommand, targets, name, batch, canaryMs, dropped } = displayedPlan;
+    const { verb, customCommand, targets, name, batch, canaryMs, finished, dropped } = displayedPlan;
     const freshPlan = withUncheckedNodes(
-      plan(verb === 'fix' ? { verb, dropped } : { verb, customCommand, targets, name, batch, canaryMs }),
+      plan(
+        verb === 'fix'
+          ? { verb, dropped }
+          : { verb, customCommand, targets, name, batch, canaryMs, finished },
+      ),
       store.getState().ui.dialog?.uncheckedNodes ?? [],
     );
     const endedMs = clock.activeMs();

@@ -263,6 +263,7 @@ export const createSession = ({
         stableMs: (services) => stabilityPeriodMs(topology, poll, services),
         pollNow: tasks.pollNode,
         readRequests,
+        readAuditFacts: () => observeAudit().then(() => finishReadings([])),
         readPrograms: (node) => finishReadings([{ node, done: tasks.collect(node, 'last-look') }]),
         readBalancers: (plan, sudoInput) => finishReadings(startBalancerReadings([plan], sudoInput)),
         onAction: (action) => {

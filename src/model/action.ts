@@ -175,6 +175,8 @@ export const planSchema = z.object({
   configTests: z.array(configTestResultSchema).optional(),
   /** The servers that leave their load balancers before the commands, and return afterwards; absent if none does. */
   drains: z.array(drainSchema).optional(),
+  /** Only for the action of another console: the names of the servers that it has announced to drain. */
+  announcedDrains: z.array(z.string()).optional(),
   /** Why other servers get requests while they are interrupted, one clause each; absent if none does. */
   undrained: z.array(z.string()).optional(),
   quorum: z.array(forecastSchema),

@@ -64,6 +64,12 @@ const liveServerSchema = z.object({
   admin: z.enum(['ready', 'drained', 'disabled']),
   /** The server passes the balancer's health check, or has none. */
   isUp: z.boolean(),
+  /** The ways in which somebody has disabled the server at run time. Absent if anything else keeps it out. */
+  disabledBy: z.array(z.enum(['maintenance', 'weight'])).optional(),
+  /** The server has open requests or connections. With `lasting`, one of them is older than a drain would wait. */
+  openWork: z.enum(['recent', 'lasting']).optional(),
+  /** The server has had no request for so long that no client is likely to have a session on it. */
+  isIdle: z.literal(true).optional(),
 });
 /** The state of a server according to HAProxy's runtime API. */
 export type LiveServer = Shape<typeof liveServerSchema>;
@@ -84,7 +90,15 @@ const poolServerSchema = z.object({
 });
 export type PoolServer = Shape<typeof poolServerSchema>;
 
-const poolSchema = z.object({ name: z.string(), servers: z.array(poolServerSchema) });
+const poolRoutingSchema = z.object({
+  /** A part of the request other than the client's address selects the server, so the servers may be shards. */
+  isKeyed: z.literal(true).optional(),
+  /** A cookie, a stick table or a rule sends some requests to a particular server, even while it is drained. */
+  isSticky: z.literal(true).optional(),
+});
+export type PoolRouting = Shape<typeof poolRoutingSchema>;
+
+const poolSchema = poolRoutingSchema.extend({ name: z.string(), servers: z.array(poolServerSchema) });
 /** The configured servers of an HAProxy backend or an nginx upstream. */
 export type Pool = Shape<typeof poolSchema>;
 

@@ -25,6 +25,12 @@ export const drainSchema = z.discriminatedUnion('kind', [
     server: z.string(),
     /** A worker from before a reload still runs, and may have requests on the server that nothing counts. */
     hasOldWorker: z.literal(true).optional(),
+    /** The server has connections that outlast a drain. The operator accepts with the name that they are cut. */
+    hasLastingWork: z.literal(true).optional(),
+    /** Clients with a sticky session keep coming to the drained server. */
+    hasStickyClients: z.literal(true).optional(),
+    /** Only in an undrain: the settings that somebody has made at run time, and that it ends too. */
+    ends: z.array(z.enum(['maintenance', 'weight'])).optional(),
   }),
   z.object({ ...commonKeys, kind: z.literal('commands'), run: argv, undo: argv }),
 ]);

@@ -16,6 +16,17 @@ import { type Shape, targetSchema } from './schema.ts';
 
 const number = z.number();
 
+const finishedStepSchema = z.object({
+  /** The id of the step in the audit log, and when it began. */
+  id: z.string(),
+  startedAtMs: number,
+  target: targetSchema,
+  /** Only in a plan: the step as it would run now, which says what must keep working, and which servers it has. */
+  plan: planSchema.optional(),
+});
+/** A step that an interrupted rollout has finished, and whose processes have run ever since. */
+export type FinishedStep = Shape<typeof finishedStepSchema>;
+
 const rolloutRequestSchema = z.object({
   verb: requestSchema.shape.verb,
   customCommand: requestSchema.shape.customCommand,
@@ -29,6 +40,8 @@ const rolloutRequestSchema = z.object({
    * default. A plan has it only if the rollout could spread a bad version.
    */
   canaryMs: number.optional(),
+  /** Set if the rollout continues an interrupted one, whose steps it watches as if they were its own. */
+  finished: z.array(finishedStepSchema).optional(),
 });
 export type RolloutRequest = Shape<typeof rolloutRequestSchema>;
 

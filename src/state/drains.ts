@@ -46,6 +46,8 @@ export const undrainRequest = (state: AppState): ActionRequest | string => {
     targets.find((one) => selected !== undefined && targetName(one) === targetName(selected)) ??
     offered?.target ??
     targets.find(({ node }) => node === selected?.node) ??
-    targets[0];
+    targets[0] ??
+    // Only the plan shows whether its server is in maintenance, or has a weight of 0.
+    (selected?.kind !== 'step' && hasDrainableBalancer(state.topology) ? selected : undefined);
   return target === undefined ? 'no server is drained' : { verb: 'undrain', target };
 };

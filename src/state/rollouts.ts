@@ -4,6 +4,8 @@
  */
 
 import { type InterruptedRollout, serviceOfRemainingTargets } from '../act/audit/interrupted.ts';
+import { type AuditEntry, recordedTarget } from '../act/audit/records.ts';
+import { endOfRunText } from '../act/outcome/last-look.ts';
 import { CANARY_CHOICES_MS } from '../act/plan/canary.ts';
 import { isOffered } from '../act/plan/eligibility.ts';
 import { rolloutName } from '../act/plan/rollout-text.ts';
@@ -11,11 +13,14 @@ import type { ActionRequest, ActionTarget, Plan, Verb } from '../model/action.ts
 import { targetShortName } from '../model/actions/action-name.ts';
 import { isAdHoc } from '../model/actions/custom-command.ts';
 import { hasEnded, singleActionOf, singlePlanOf } from '../model/actions/rollouts.ts';
+import type { Cluster } from '../model/cluster.ts';
+import { unitOn } from '../model/lookup.ts';
 import { splitInstanceId } from '../model/resource-ref.ts';
-import type { Rollout, RolloutRequest } from '../model/rollout.ts';
+import type { FinishedStep, Rollout, RolloutRequest } from '../model/rollout.ts';
 import { plural } from '../model/text/phrases.ts';
 import { serviceByName, stepByName } from '../model/topology/graph.ts';
-import { unitIn } from '../model/unit-state.ts';
+import { serviceAt } from '../model/topology/shared-unit-names.ts';
+import { isInactive, unitIn } from '../model/unit-state.ts';
 import { localRunningRollouts } from './actions.ts';
 import { type StateChange, withEffect, withUi } from './outcome.ts';
 import { markedTargets, resolveTarget } from './resolve-target.ts';
@@ -55,20 +60,47 @@ export const reloadAlternative = (state: AppState): RolloutRequest | undefined =
 /** Returns the request of the open confirmation with the next shorter wait for its canary, or else the longest. */
 export const otherCanaryRequest = ({ ui: { dialog } }: AppState): RolloutRequest | undefined => {
   if (dialog?.kind !== 'confirm') return undefined;
-  const { verb, customCommand, targets, name, batch, canaryMs: currentMs } = dialog.plan;
+  const { verb, customCommand, targets, name, batch, finished, canaryMs: currentMs } = dialog.plan;
   if (verb === 'fix' || currentMs === undefined) return undefined;
   const canaryMs = CANARY_CHOICES_MS.find((ms) => ms < currentMs) ?? CANARY_CHOICES_MS[0];
-  return { verb, customCommand, targets, name, batch, canaryMs };
+  return { verb, customCommand, targets, name, batch, canaryMs, finished };
 };
 
 /** Returns the interrupted rollout, until the operator has dismissed the line about it. */
 export const unacknowledgedInterruption = ({ interrupted, ui }: AppState): InterruptedRollout | undefined =>
   interrupted === undefined || ui.acknowledged.has(interrupted.id) ? undefined : interrupted;
 
-/** Returns the request for the remaining targets of the interrupted rollout, or why there is none. */
-export const continuationRequest = ({ interrupted, topology }: AppState): RolloutRequest | string => {
+/** Whether a process of the step has failed or been replaced since, so that it proves nothing about the new version. */
+const hasEndedSince = (cluster: Cluster, { node, target, end }: AuditEntry): boolean =>
+  target !== node &&
+  [...(end?.runs ?? [])].some(([unit, invocation]) => {
+    const service = serviceAt(cluster, node, unit);
+    if (!service || service.job || isInactive(unitOn(cluster, node, unit))) return false;
+    return endOfRunText(cluster, { node, unit, invocation }) !== undefined;
+  });
+
+/**
+ * Returns the request for the remaining targets of the interrupted rollout, or why there is none. The finished steps
+ * are its canaries. One whose process has ended since is repeated first, and must prove itself again.
+ */
+export const continuationRequest = ({
+  interrupted,
+  topology,
+  cluster,
+}: AppState): RolloutRequest | string => {
   if (interrupted === undefined) return 'no rollout was interrupted';
-  const { verb, batch, remainingTargets } = interrupted;
+  const { verb, batch, finishedSteps } = interrupted;
+  const repeatedSteps = finishedSteps.filter((step) => hasEndedSince(cluster, step));
+  const remainingTargets = [...repeatedSteps.map(({ target }) => target), ...interrupted.remainingTargets];
+  const finished = finishedSteps
+    .filter((step) => !repeatedSteps.includes(step))
+    .map(
+      (step): FinishedStep => ({
+        id: step.id,
+        startedAtMs: step.atMs,
+        target: recordedTarget(step, topology),
+      }),
+    );
   const targets: ActionTarget[] = [];
   for (const target of remainingTargets) {
     const { name, node } = splitInstanceId(target);
@@ -79,12 +111,12 @@ export const continuationRequest = ({ interrupted, topology }: AppState): Rollou
     else if (stepByName(topology, name) !== undefined) targets.push({ kind: 'step', step: name, node });
     else return `${name} has not been found on the nodes`;
   }
-  const service = serviceOfRemainingTargets(interrupted);
+  const service = serviceOfRemainingTargets({ ...interrupted, remainingTargets });
   const name =
     service === undefined
       ? plural(remainingTargets.length, 'target')
       : `${service} on ${plural(remainingTargets.length, 'node')}`;
-  return { verb, targets, name, batch };
+  return { verb, targets, name, batch, ...(finished.length > 0 && { finished }) };
 };
 
 /** Returns the selected or newest rollout that can be paused. Undefined in a log, where the key pauses the log. */

@@ -18,6 +18,8 @@ export type InterruptedRollout = {
   readonly batch: number;
   /** The targets that are not known to be done, in the planned order, such as "chainfire@node03" or "node02". */
   readonly remainingTargets: readonly string[];
+  /** The last actions that have succeeded on the other targets. */
+  readonly finishedSteps: readonly AuditEntry[];
 };
 
 /** An older rollout is not offered, because the cluster may have changed too much since. */
@@ -36,6 +38,24 @@ const isSettled = (rollout: AuditEntry, target: string, entries: readonly AuditE
       (entry.targets === undefined
         ? entry.target === target && isGoodOutcome(entry.end?.outcome)
         : entry.targets.includes(target) && (entry.end?.interrupted ?? true)),
+  );
+
+/** Whether a step of the rollout has failed, or has lost its success. Its console may have died before saying so. */
+const hasFailedStep = ({ id }: AuditEntry, entries: readonly AuditEntry[]): boolean =>
+  entries.some(
+    ({ rollout, end }) => rollout === id && ['failed', 'not-healthy'].includes(end?.outcome ?? ''),
+  );
+
+const finishedStepsOf = (rollout: AuditEntry, entries: readonly AuditEntry[]): readonly AuditEntry[] =>
+  (rollout.targets ?? []).flatMap(
+    (target) =>
+      entries.findLast(
+        (entry) =>
+          entry.target === target &&
+          entry.verb === rollout.verb &&
+          entry.atMs >= rollout.atMs &&
+          isGoodOutcome(entry.end?.outcome),
+      ) ?? [],
   );
 
 /**
@@ -57,13 +77,21 @@ export const interruptedRollout = (
     // A custom command comes from the configuration alone, never from the audit.
     if (targets === undefined || !isVerb(verb) || verb === 'run') continue;
     const wasInterrupted = end?.interrupted ?? (writer !== undefined && hasExited(writer));
-    if (!wasInterrupted) continue;
+    if (!wasInterrupted || hasFailedStep(entry, recentEntries)) continue;
     const remainingTargets = targets.filter((target) => !isSettled(entry, target, recentEntries));
     // A node may have been removed, or be left out of this console.
     const areNodesKnown = remainingTargets.every((target) =>
       inventory.nodes.some((node) => node.name === nodeOfTarget(target)),
     );
-    if (remainingTargets.length > 0 && areNodesKnown) return { id, verb, name, batch, remainingTargets };
+    if (remainingTargets.length > 0 && areNodesKnown)
+      return {
+        id,
+        verb,
+        name,
+        batch,
+        remainingTargets,
+        finishedSteps: finishedStepsOf(entry, recentEntries),
+      };
   }
   return undefined;
 };

@@ -15,6 +15,8 @@ import {
   recordedTarget,
 } from './records.ts';
 
+const lastChangeMs = ({ atMs, end }: AuditEntry): number => end?.atMs ?? atMs;
+
 /**
  * Returns the servers whose last action has not put them back. `entries` are oldest first. `isUnderWay` tells whether
  * the console of an entry without an end still works on it. `operator` is the person who runs this console.
@@ -26,7 +28,9 @@ export const leftDrainedIn = (
   operator: string,
 ): ReadonlyMap<NodeName, readonly LeftDrained[]> => {
   const drainedBy = new Map<string, AuditEntry>();
-  for (const entry of entries.filter((one) => one.drains && isAboutMachineOf(one, inventory))) {
+  const drainingEntries = entries.filter((one) => one.drains && isAboutMachineOf(one, inventory));
+  // A step that loses its success is drained after the steps that began later.
+  for (const entry of drainingEntries.toSorted((a, b) => lastChangeMs(a) - lastChangeMs(b))) {
     const { drains = [], verb, end } = entry;
     // A drain that was refused or cancelled has not taken over the earlier drains of its servers.
     const isAbandonedDrain = verb === 'drain' && end !== undefined && !isGoodOutcome(end.outcome);
@@ -38,7 +42,7 @@ export const leftDrainedIn = (
   const servers = [...drainedBy].map(([name, entry]) => ({
     name,
     target: recordedTarget(entry, topology),
-    sinceMs: entry.end?.atMs ?? entry.atMs,
+    sinceMs: lastChangeMs(entry),
     ...(entry.verb === 'drain' && { isDeliberate: true as const }),
     ...(personOf(entry.user) !== operator && { by: personOf(entry.user) }),
   }));

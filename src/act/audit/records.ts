@@ -1,7 +1,8 @@
 /**
  * The types of the audit log, a file of JSON lines that says who changed what on which node. An action writes two
- * records with the same id: its intent before the command, and its outcome afterwards. A reader joins the two into one
- * entry. The functions here identify the cluster and the target of an entry.
+ * records with the same id: its intent before the command, and its outcome afterwards. A reader joins them into one
+ * entry. A step of a rollout may get further outcomes, of which the last one counts. The functions here identify the
+ * cluster and the target of an entry.
  */
 
 import type { ActionOutcome, ActionTarget, Plan, QuorumForecast, Verb } from '../../model/action.ts';
@@ -152,6 +153,8 @@ export type AuditRecord =
       readonly leftDrained?: readonly string[];
       /** The command was sent, but the console closed before the action ended. */
       readonly interrupted?: true;
+      /** The step had succeeded, and has failed before the end of its rollout. This record replaces the earlier one. */
+      readonly retracted?: true;
     });
 
 /**
@@ -275,7 +278,7 @@ export const isResultMissing = ({ end }: AuditEntry): boolean =>
   end === undefined || end.outcome === 'unknown' || end.interrupted;
 
 type RecordedAction = Pick<AuditEntry, 'target' | 'node' | 'units' | 'propagatesTo'> &
-  Partial<Pick<AuditEntry, 'commands' | 'commandLines' | 'starts' | 'expectedMs'>>;
+  Partial<Pick<AuditEntry, 'commands' | 'commandLines' | 'starts' | 'expectedMs' | 'drains'>>;
 
 /** Restores a plan, as far as it was recorded, from the audit or from a note on a node. */
 export const recordedPlan = (recorded: RecordedAction, verb: Verb, topology: Topology): Plan => {
@@ -303,5 +306,6 @@ export const recordedPlan = (recorded: RecordedAction, verb: Verb, topology: Top
     quorum: [],
     users: [],
     refusals: [],
+    ...(recorded.drains?.length && verb !== 'undrain' ? { announcedDrains: recorded.drains } : {}),
   };
 };

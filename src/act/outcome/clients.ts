@@ -5,6 +5,7 @@
 
 import { SILENCE } from '../../analyse/episodes.ts';
 import { errorLogOf, errorsSince, firstErrorsBetween } from '../../analyse/error-tally.ts';
+import { canTakeOver } from '../../diagnose/health/serving.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
 import { logErrorsOf } from '../../diagnose/signals/log-errors.ts';
 import { skewMsOf } from '../../logs/align-clocks.ts';
@@ -16,12 +17,14 @@ import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import { instanceSubject } from '../../model/finding.ts';
 import { observedCondition } from '../../model/health-conditions.ts';
 import type { ErrorPattern } from '../../model/log.ts';
-import { logLinesOn } from '../../model/lookup.ts';
+import { logLinesOn, membersOf } from '../../model/lookup.ts';
 import { maintenanceFor } from '../../model/maintenance-windows.ts';
+import { withLocalProxies } from '../../model/pool-members.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
-import { allDependencies, isSystemOrJob, serviceByName } from '../../model/topology/graph.ts';
+import { dependentsOf, isSystemOrJob, serviceByName, transitiveClosure } from '../../model/topology/graph.ts';
 import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
 import { hasFailed, isIdle } from '../../model/unit-state.ts';
+import { changedInstances } from '../plan/changed-instances.ts';
 import { polling } from './settle.ts';
 import { hasWeakChecks, healthStatus } from './unit-status.ts';
 import { type Verifier, worsened } from './verifier.ts';
@@ -47,22 +50,28 @@ const QUOTE_CHARS = 120;
  */
 type Client = InstanceState & { readonly isKnownDependant: boolean };
 
+/** Returns the instances that may call these, directly or through others. With `sameNode`, a call stays on its node. */
+const callersOf = (cluster: Cluster, servers: readonly InstanceState[]): readonly InstanceState[] =>
+  transitiveClosure(servers, (server) =>
+    dependentsOf(cluster.topology, server.service).flatMap(({ service }) => {
+      const isLocal = serviceByName(cluster.topology, service)?.sameNode?.includes(server.service);
+      return membersOf(cluster, service).filter(({ node }) => !isLocal || node === server.node);
+    }),
+  );
+
 /** Returns the working dependants, and the node's other services, whose use of a local socket may not be known. */
 const possibleClients = (cluster: Cluster, { target, units, propagatesTo }: Plan): readonly Client[] => {
   const { topology } = cluster;
-  const servers = instancesWithUnits(cluster, target.node, [...units, ...propagatesTo]).map(
-    ({ service }) => service,
-  );
+  const instances = instancesWithUnits(cluster, target.node, [...units, ...propagatesTo]);
+  const servers = instances.map(({ service }) => service);
+  const callerIds = new Set(callersOf(cluster, instances).map(({ id }) => id));
   const idsWithErrors = new Set(
     logErrorsOf(cluster).flatMap(({ isNew, instance }) => (isNew ? instance?.id : [])),
   );
   return [...cluster.instances.values()]
     .filter(({ id, verdict }) => verdict === 'ok' && !idsWithErrors.has(id))
     .filter(({ service }) => !servers.includes(service) && !isSystemOrJob(serviceByName(topology, service)))
-    .map((instance) => ({
-      ...instance,
-      isKnownDependant: allDependencies(topology, instance.service).some((name) => servers.includes(name)),
-    }))
+    .map((instance) => ({ ...instance, isKnownDependant: callerIds.has(instance.id) }))
     .filter(({ isKnownDependant, node }) => isKnownDependant || node === target.node);
 };
 
@@ -127,6 +136,22 @@ const hasRecentError = (before: Cluster, cluster: Cluster, client: Client, backM
   );
 };
 
+/** Whether the client is a balancer, one of whose other servers has begun to fail while that of the plan works. */
+const hasLostOtherServer = (before: Cluster, cluster: Cluster, plan: Plan, client: Client): boolean => {
+  if (serviceByName(cluster.topology, client.service)?.proxySyntax === undefined) return false;
+  const path = changedInstances(cluster, plan.changes).flatMap((one) => withLocalProxies(cluster, one));
+  const workedBefore = ({ id }: InstanceState): boolean => {
+    const instance = before.instances.get(id);
+    return instance !== undefined && canTakeOver(instance);
+  };
+  return (
+    path.every((one) => canTakeOver(one) && one.service !== client.service) &&
+    path.some(({ service }) =>
+      membersOf(cluster, service).some((one) => !canTakeOver(one) && workedBefore(one)),
+    )
+  );
+};
+
 /** The time that a failing client gets to reconnect, ms. It gets none if the restarted unit has failed meanwhile. */
 const reconnectMsOf = (cluster: Cluster, { verb, target, units }: Plan): number => {
   const hasTargetFailed = instancesWithUnits(cluster, target.node, units).some(({ unit }) => hasFailed(unit));
@@ -135,10 +160,11 @@ const reconnectMsOf = (cluster: Cluster, { verb, target, units }: Plan): number 
 
 /** Polls the known dependants, waits while a service seems to fail, and withdraws the success if it keeps failing. */
 export const clientVerifier: Verifier = ({ options, plan, before, end, startMs }) => {
-  const clients = possibleClients(before, plan);
+  const candidates = possibleClients(before, plan);
   const backMs = Math.min(startMs, end.servesSinceMs ?? startMs);
   const minWaitMs = (hasWeakChecks(before, plan) ? WEAK_CHECKS_WATCH_MS : 0) - (startMs - backMs);
   return ({ cluster, sinceMs, waitedMs }) => {
+    const clients = candidates.filter((client) => !hasLostOtherServer(before, cluster, plan, client));
     const awaitsHealthCheck = ({ isKnownDependant, service, node }: Client): boolean =>
       isKnownDependant && healthStatus(cluster, service, node, sinceMs).outcome !== 'succeeded';
     const [failure] = clients.flatMap((client) => failureOf(before, cluster, client, backMs) ?? []);

@@ -24,12 +24,7 @@ import { rejectingPool } from '../plan/balancers.ts';
 import { CANARY_STAGE } from '../plan/canary.ts';
 import { touchedUnits } from '../plan/conflicts.ts';
 import { type ActionEnd, NO_DATA, withNotes } from './goal.ts';
-import {
-  accessLogWait,
-  REQUESTS_WINDOW_MS,
-  type RequestFailuresByService,
-  worsenedRequestsText,
-} from './requests.ts';
+import { accessLogWait, blamedRequestsText, REQUESTS_WINDOW_MS } from './requests.ts';
 import { polling } from './settle.ts';
 import { failureText, healthStatus, isNewRun, readableUnitIn } from './unit-status.ts';
 import { type Turn, type Verifier, worsened } from './verifier.ts';
@@ -45,7 +40,7 @@ const mustWork = ({ verb, isJob }: Plan): boolean =>
   !isJob && (verbs[verb].needsHealth === true || ['reload', 'undrain', 'run'].includes(verb));
 
 /** Returns the runs of the plan's long-running services, if a snapshot from `sinceMs` on shows them. Pure. */
-export const runsOf = (cluster: Cluster, plan: Plan, sinceMs: number): readonly Run[] => {
+const runsOf = (cluster: Cluster, plan: Plan, sinceMs: number): readonly Run[] => {
   const { node } = plan.target;
   const snapshot = cluster.facts.units.get(node);
   if (!mustWork(plan) || snapshot === undefined || snapshot.atMs < sinceMs) return [];
@@ -78,6 +73,10 @@ const crashedProgramText = ({ facts }: Cluster, { node, unit }: Run, sinceMs: nu
   return program && `its ${programLabel(program)} has crashed`;
 };
 
+/** Says how the first of the runs has ended, or which of its programs has crashed since `sinceMs`. Pure. */
+export const endedRunText = (cluster: Cluster, runs: readonly Run[], sinceMs: number): string | undefined =>
+  runs.flatMap((run) => endOfRunText(cluster, run) ?? crashedProgramText(cluster, run, sinceMs) ?? [])[0];
+
 /** The time for which a canary must work, ms. `signal` ends that wait early, because no step will follow. */
 export type Canary = { readonly ms: number; readonly signal: AbortSignal };
 
@@ -87,8 +86,8 @@ export type Reached = {
   readonly instances: readonly InstanceState[];
   /** The wall time at which the command was sent, ms. */
   readonly sentAtMs: number;
-  /** The requests that failed before the command; undefined if requests do not decide the result. */
-  readonly failuresBefore: RequestFailuresByService | undefined;
+  /** Requests that begin to fail count against the action. */
+  readonly comparesRequests: boolean;
 };
 
 /** The services and their runs that work in this cluster, and that the plan must leave working. Pure. */
@@ -106,22 +105,20 @@ export const workingParts = (
 
 /** Returns the result if a run has ended, or requests have begun to fail, since the goal was reached. */
 const relapseOf = (
-  { runs, sentAtMs, failuresBefore }: Reached,
-  { plan, end, startMs }: Turn,
+  { runs, sentAtMs, comparesRequests }: Reached,
+  turn: Turn,
   cluster: Cluster,
 ): ActionEnd | undefined => {
-  const [endedRun] = runs.flatMap(
-    (run) => endOfRunText(cluster, run) ?? crashedProgramText(cluster, run, sentAtMs) ?? [],
-  );
+  const { plan, end, startMs } = turn;
+  const endedRun = endedRunText(cluster, runs, sentAtMs);
   if (endedRun !== undefined) return worsened(plan, endedRun);
-  const requests =
-    failuresBefore &&
-    worsenedRequestsText(cluster, failuresBefore, (end.servesSinceMs ?? startMs) + INTERVAL_MS);
+  if (!comparesRequests) return undefined;
+  const requests = blamedRequestsText(turn, cluster, (end.servesSinceMs ?? startMs) + INTERVAL_MS);
   return requests === undefined ? undefined : { ...worsened(plan, requests), isAboutRequests: true };
 };
 
-/** Says why a canary cannot be relied on; undefined if it can. A single failed check does not count. */
-const canaryFaultText = (start: Cluster, cluster: Cluster, reached: InstanceState): string | [] => {
+/** Says why an instance that worked at `start` cannot be relied on now. A single failed check does not count. Pure. */
+export const instanceFaultText = (start: Cluster, cluster: Cluster, reached: InstanceState): string | [] => {
   const { id, service, node } = reached;
   const instance = cluster.instances.get(id);
   if (instance === undefined) return [];
@@ -141,7 +138,7 @@ export const canaryVerifier =
     return ({ cluster, waitedMs }) => {
       const relapse = relapseOf(reached, turn, cluster);
       if (relapse !== undefined) return relapse;
-      const [fault] = reached.instances.flatMap((instance) => canaryFaultText(start, cluster, instance));
+      const [fault] = reached.instances.flatMap((instance) => instanceFaultText(start, cluster, instance));
       if (fault !== undefined) return worsened(plan, fault);
       const remainingMs = canary.ms - servedMs - waitedMs;
       if (remainingMs <= 0 || canary.signal.aborted) return end;
@@ -154,7 +151,7 @@ export const canaryVerifier =
 export const lastRequestsVerifier =
   (reached: Reached): Verifier =>
   (turn) => {
-    if (reached.failuresBefore === undefined) return undefined;
+    if (!reached.comparesRequests) return undefined;
     const { end, startMs } = turn;
     const sinceMs = Math.max(end.servesSinceMs ?? startMs, startMs - REQUESTS_WINDOW_MS);
     return (look) => relapseOf(reached, turn, look.cluster) ?? accessLogWait(turn, look, sinceMs) ?? end;

@@ -1,10 +1,12 @@
 /**
- * Verifies that a restarted instance is back in service: it has its connections to its peers again, and its load
+ * Verifies that a started or restarted instance is back in service: it has the peers that it had before, and its load
  * balancer uses it again. systemd may call a unit active long before that, and a port may be open long before that too.
  */
 
+import { instancesBehind } from '../../diagnose/health/drains.ts';
 import type { Plan } from '../../model/action.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
+import { passesChecks } from '../../model/health-conditions.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { isSshUp, membersOf } from '../../model/lookup.ts';
 import { changesOfKind } from '../../model/planned-change.ts';
@@ -13,7 +15,7 @@ import { plural } from '../../model/text/phrases.ts';
 import { serviceByName, serviceByUnit } from '../../model/topology/graph.ts';
 import type { Service } from '../../model/topology.ts';
 import { isUp } from '../../model/unit-state.ts';
-import { longestExclusion, poolMemberships, rejectingPool } from '../plan/balancers.ts';
+import { longestExclusion, type PoolMembership, poolMemberships, rejectingPool } from '../plan/balancers.ts';
 import { changedInstances } from '../plan/changed-instances.ts';
 import { commandTimeoutMs } from '../run/runner-options.ts';
 import { withNotes } from './goal.ts';
@@ -106,7 +108,7 @@ const missingPeersText = (turn: Turn, { cluster, sinceMs, nowMs }: Look, member:
 /** A balancer takes a server out after several failed checks, so it does not notice a restart this short, ms. */
 const UNNOTICED_MS = 3000;
 
-const rejectionText = (cluster: Cluster, { id, node }: InstanceState): string | [] => {
+const rejectionText = (cluster: Cluster, { id, node }: Pick<InstanceState, 'id' | 'node'>): string | [] => {
   const instance = cluster.instances.get(id);
   const pool = instance && rejectingPool(cluster, instance);
   return pool === undefined ? [] : `${pool} does not use ${node} yet`;
@@ -117,6 +119,18 @@ const restartedInstances = (cluster: Cluster, { changes }: Plan): readonly Insta
     cluster,
     changesOfKind(changes, 'restart').filter(({ staysDown }) => staysDown === undefined),
   );
+
+/**
+ * Names a pool that does not use an instance which was down before the action. It is not known which pools used it
+ * earlier, so one is enough. A server of which another service is still down is not awaited.
+ */
+const unusedText = (cluster: Cluster, { id, node }: InstanceState): string | [] => {
+  const instance = cluster.instances.get(id);
+  const memberships = instance ? poolMemberships(cluster, instance) : [];
+  const isAwaited = ({ state, front }: PoolMembership): boolean =>
+    state === 'down' && instancesBehind(cluster, front).every(passesChecks);
+  return memberships.every(isAwaited) ? rejectionText(cluster, { id, node }) : [];
+};
 
 /** The instances whose reload may end open requests, which nginx counts as failures. */
 const reloadedInstances = (cluster: Cluster, { changes }: Plan): readonly InstanceState[] => {
@@ -137,13 +151,21 @@ export const readPeersBefore = async (
   if (!areAllRead(cluster(), members, beganMs)) await readPeers(request, members);
 };
 
-/** Waits until the restarted instances are connected and in use as they were before. */
+/** Waits until the instances are connected as they were before, and in use. */
 export const rejoinVerifier: Verifier = (turn) => {
   const { options, plan, end, startMs } = turn;
   const { cluster: before, beganMs } = turn.baseline;
   const instances = restartedInstances(before, plan);
-  const exclusion = longestExclusion(before, [...instances, ...reloadedInstances(before, plan)]);
-  if (instances.length === 0 && exclusion === undefined) return undefined;
+  const startedInstances = [
+    ...instances,
+    ...changedInstances(before, changesOfKind(plan.changes, 'start')),
+  ].filter((one) => !isUp(one.unit) && poolMemberships(before, one).length > 0);
+  const exclusion = longestExclusion(before, [
+    ...instances,
+    ...startedInstances,
+    ...reloadedInstances(before, plan),
+  ]);
+  if (instances.length + startedInstances.length === 0 && exclusion === undefined) return undefined;
   const acceptedInstances = instances.filter(
     (one) => isUp(one.unit) && rejectingPool(before, one) === undefined,
   );
@@ -162,6 +184,7 @@ export const rejoinVerifier: Verifier = (turn) => {
     const [missing] = [
       ...members.flatMap((member) => missingPeersText(turn, look, member)),
       ...acceptedInstances.flatMap((instance) => rejectionText(cluster, instance)),
+      ...startedInstances.flatMap((instance) => unusedText(cluster, instance)),
       ...(exclusion && healthyForMs + waitedMs < exclusion.ms
         ? [`${exclusion.pool} may leave it out until its fail_timeout has passed`]
         : []),

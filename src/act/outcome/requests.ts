@@ -19,6 +19,7 @@ import { formatAge } from '../../model/text/durations.ts';
 import { allDependencies } from '../../model/topology/graph.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import { changedInstances } from '../plan/changed-instances.ts';
+import { isFaultOfPeers, newOwnFailures } from './attribution.ts';
 import { type Waiting, waiting } from './settle.ts';
 import { hasWeakChecks } from './unit-status.ts';
 import { type Look, type Turn, type Verifier, worsened } from './verifier.ts';
@@ -44,16 +45,13 @@ export const nodesWithUnreadRequests = (cluster: Cluster): ReadonlySet<NodeName>
       .filter((node) => isSshUp(cluster, node) && !cluster.facts.traffic.has(node)),
   );
 
-/**
- * Describes the first service whose requests have failed after `sinceMs`, and did not fail `before` or failed far less;
- * undefined if there is none. With the default arguments, every failure counts.
- */
-export const worsenedRequestsText = (
+/** Returns the services whose requests have failed after `sinceMs`, and did not fail `before` or failed far less. */
+const worsenedRequests = (
   cluster: Cluster,
-  before: RequestFailuresByService = new Map(),
-  sinceMs = 0,
-) => {
-  const failing = failingRequests(cluster).find((current) => {
+  before: RequestFailuresByService,
+  sinceMs: number,
+): readonly FailingRequests[] =>
+  failingRequests(cluster).filter((current) => {
     const { service, share, failures } = current;
     const previous = before.get(service);
     // Requests that were only slow do not excuse errors.
@@ -63,8 +61,45 @@ export const worsenedRequestsText = (
       previousShare === undefined || (previousShare < OUTAGE_SHARE && share > previousShare + OUTAGE_SHARE);
     return hasGrown && failures.some(({ lastMs }) => lastMs > sinceMs);
   });
+
+/** Describes the first service whose requests fail more than `before`. Without `before`, every failure counts. */
+export const worsenedRequestsText = (
+  cluster: Cluster,
+  before: RequestFailuresByService = new Map(),
+): string | undefined => {
+  const [failing] = worsenedRequests(cluster, before, 0);
   return failing && failingRequestsText(failing, cluster);
 };
+
+/** Describes the requests that have begun to fail after `sinceMs`, unless the logs place them on other nodes. */
+export const blamedRequestsText = (
+  { plan, before }: Pick<Turn, 'plan' | 'before'>,
+  cluster: Cluster,
+  sinceMs: number,
+): string | undefined => {
+  const failing =
+    worsenedRequests(cluster, requestFailuresByService(before), sinceMs).find(
+      (one) => !isFaultOfPeers(cluster, plan, one, sinceMs),
+    ) ?? newOwnFailures(before, cluster, plan, sinceMs);
+  return failing && failingRequestsText(failing, cluster);
+};
+
+/**
+ * Adds to a success that the requests of other nodes have begun to fail. A rollout decides by itself what those mean. A
+ * single action is not verified, because it may have broken what its peers share, such as the schema of a database.
+ */
+export const peerRequestsVerifier =
+  (isStep: boolean): Verifier =>
+  ({ plan, before, end, startMs }) =>
+  ({ cluster }) => {
+    const sinceMs = (end.servesSinceMs ?? startMs) + INTERVAL_MS;
+    const failing = worsenedRequests(cluster, requestFailuresByService(before), sinceMs).find((one) =>
+      isFaultOfPeers(cluster, plan, one, sinceMs),
+    );
+    if (failing === undefined) return end;
+    const text = `no request fails on ${plan.target.node}, but ${failingRequestsText(failing, cluster)}`;
+    return { ...end, ...(!isStep && { outcome: 'unverified' }), message: `${end.message}; ${text}` };
+  };
 
 /** Whether requests fail at a service that the plan changes, or at one that depends on such a service. */
 export const hasOwnFailingRequests = (cluster: Cluster, { changes }: Plan): boolean => {
@@ -121,11 +156,11 @@ export const requestVerifier: Verifier = (turn) => {
   return (look) => {
     const { cluster } = look;
     // Users pay for each further second, so failures that have outlasted two readings end the wait.
-    const keepsFailing = worsenedRequestsText(cluster, before, endedMs + 2 * INTERVAL_MS) !== undefined;
+    const keepsFailing = blamedRequestsText(turn, cluster, endedMs + 2 * INTERVAL_MS) !== undefined;
     const wait = keepsFailing ? undefined : accessLogWait(turn, look, endedMs);
     if (wait !== undefined) return wait;
     // The first reading after the action may still count requests that failed during it.
-    const newFailures = worsenedRequestsText(cluster, before, endedMs + INTERVAL_MS);
+    const newFailures = blamedRequestsText(turn, cluster, endedMs + INTERVAL_MS);
     if (newFailures !== undefined) return { ...worsened(plan, newFailures), isAboutRequests: true };
     if (before.size === 0) return { ...end, servesSinceMs: endedMs };
     const failures = worsenedRequestsText(cluster);

@@ -17,7 +17,7 @@ import {
 import { standInVerifier } from './lost-peers.ts';
 import { comparedUnits, jobLogVerifier, logVerifier, portVerifier } from './regression.ts';
 import { readPeersBefore, rejoinVerifier } from './rejoin.ts';
-import { outageEndVerifier, requestFailuresByService, requestVerifier } from './requests.ts';
+import { outageEndVerifier, peerRequestsVerifier, requestVerifier } from './requests.ts';
 import { type TrackedAction, trackAction } from './track.ts';
 import { type Baseline, type Verification, type Verifier, verify } from './verifier.ts';
 
@@ -54,10 +54,10 @@ export type Submission = Pick<TrackedAction, 'snapshotBefore' | 'lostResult' | '
 const comparisonsOf = (
   { plan, baseline }: Verification,
   { isStep }: Submission,
-  { failuresBefore }: Reached,
+  { comparesRequests }: Reached,
 ): readonly Verifier[] => {
   const isCompared = baseline.inspected.units.length > 0;
-  const startsService = verbs[plan.verb].needsHealth === true && !plan.isJob && failuresBefore === undefined;
+  const startsService = verbs[plan.verb].needsHealth === true && !plan.isJob && !comparesRequests;
   return [
     rejoinVerifier,
     ...(isCompared ? [portVerifier, logVerifier, requestVerifier, clientVerifier] : []),
@@ -101,12 +101,13 @@ export const verifyAction = async (verification: Verification, sent: Submission)
   const reached: Reached = {
     ...workingParts(options.cluster(), plan, sentAt.wallMs),
     sentAtMs: sentAt.wallMs,
-    failuresBefore: comparesRequests ? requestFailuresByService(before) : undefined,
+    comparesRequests,
   };
   const restoredEnd = await sent.restoreServers(await verifyGroups(verification, jobEnd));
   const comparedEnd = await verify(verification, restoredEnd, comparisonsOf(verification, sent, reached));
   const end = await verify(verification, await confirm(verification, sent, reached, comparedEnd), [
     standInVerifier,
+    ...(comparesRequests ? [peerRequestsVerifier(sent.isStep)] : []),
   ]);
   traceChannel.publish({ end });
   return end;

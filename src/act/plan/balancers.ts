@@ -67,13 +67,8 @@ export const balancerNodesFor = (
   cluster: Cluster,
   changes: readonly PlannedChange[],
 ): ReadonlySet<NodeName> => {
-  const mayEndDrain = changesOfKind(changes, 'start').filter(
-    ({ node }) => cluster.facts.leftDrained.get(node)?.length,
-  );
-  const balancers = [
-    ...changesOfKind(changes, 'restart', 'stop', 'kill', 'reload', 'daemon-reload', 'drain', 'undrain'),
-    ...mayEndDrain,
-  ]
+  const kinds = ['start', 'restart', 'stop', 'kill', 'reload', 'daemon-reload', 'drain', 'undrain'] as const;
+  const balancers = changesOfKind(changes, ...kinds)
     .flatMap(({ node, unit }) => instancesWithUnits(cluster, node, [unit]))
     .filter(({ service }) => membersOf(cluster, service).length > 1)
     .flatMap((instance) => possibleBalancers(cluster, instance));
@@ -184,6 +179,36 @@ export const rejectingPool = (cluster: Cluster, instance: InstanceState): string
 
 /** nginx compares whole seconds, so it may leave a server out for up to one second more than `fail_timeout`. */
 const NGINX_ROUNDING_MS = 1000;
+
+/** Returns when the instance's unit last became active, by our clock, ms; -Infinity if that is not known. */
+const startedAtMs = ({ facts }: Cluster, { node, unit }: InstanceState): number => {
+  const { atMs = 0, monotonicMs = Infinity } = facts.units.get(node) ?? {};
+  return atMs - (monotonicMs - (unit?.activeEnterMs ?? -Infinity));
+};
+
+/** Returns when nginx has last logged that it could not connect to the server, by our clock, ms; -Infinity if never. */
+const lastRefusalMs = ({ facts }: Cluster, { balancer, server }: PoolMembership): number => {
+  const addresses = server.hosts.flatMap((host) =>
+    server.ports.map((port) => RegExp.escape(`${host.includes(':') ? `[${host}]` : host}:${port}`)),
+  );
+  const refusal = new RegExp(`upstream: "(?:\\w{1,10}://)?(?:${addresses.join('|')})\\b`, 'u');
+  return Math.max(
+    ...(facts.logErrors.get(balancer.instance.node)?.patterns ?? [])
+      .filter(({ text }) => text.includes('while connecting to upstream') && refusal.test(text))
+      .map(({ lastMs }) => lastMs),
+  );
+};
+
+/**
+ * Whether nginx may still leave the server out because of an earlier failure. Requests may have failed until its unit
+ * started, whoever started it. The error log shows if the program has opened its port only later.
+ */
+export const mayBeLeftOut = (cluster: Cluster, membership: PoolMembership): boolean => {
+  const { failTimeoutMs } = membership.server;
+  if (failTimeoutMs === undefined) return false;
+  const lastFailureMs = Math.max(startedAtMs(cluster, membership.front), lastRefusalMs(cluster, membership));
+  return cluster.atMs - lastFailureMs < failTimeoutMs + NGINX_ROUNDING_MS;
+};
 
 /**
  * Returns the pool that leaves the instance out for the longest time after a failure, with that time in ms; undefined

@@ -4,15 +4,15 @@
  * service: one that somebody else has disabled is left alone. Pure.
  */
 
-import { instancesBehind, vanishedDrains } from '../../diagnose/health/drains.ts';
+import { instancesBehind, recordedDrains, vanishedDrains } from '../../diagnose/health/drains.ts';
 import { canTakeOver } from '../../diagnose/health/serving.ts';
-import type { Plan } from '../../model/action.ts';
+import type { Action, Plan } from '../../model/action.ts';
 import { targetPhrase } from '../../model/actions/action-name.ts';
 import { verbs } from '../../model/actions/verbs.ts';
-import { isInService } from '../../model/backends.ts';
+import { isInService, type LiveServer } from '../../model/backends.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import { haproxyDrainName } from '../../model/drain.ts';
-import type { Drain } from '../../model/drain-schema.ts';
+import type { Drain, HaproxyDrain } from '../../model/drain-schema.ts';
 import { instanceSubject } from '../../model/finding.ts';
 import { isSshUp, membersOf, nodeByName } from '../../model/lookup.ts';
 import { maintenanceFor } from '../../model/maintenance-windows.ts';
@@ -42,7 +42,7 @@ const alreadyOut = (name: string): string => `${name} is out of service already`
 const isUndrain = ({ changes }: DrainInput): boolean => changesOfKind(changes, 'undrain').length > 0;
 
 const recordOf = ({ cluster, node }: ChangeSet, name: string) =>
-  cluster.facts.leftDrained.get(node)?.find((one) => one.name === name);
+  recordedDrains(cluster).find((one) => one.target.node === node && one.name === name);
 
 /** Whether an earlier action has left the server drained, and this one takes that drain over. */
 const wasLeftDrained = (input: DrainInput, name: string): boolean => {
@@ -57,7 +57,9 @@ const wasLeftDrained = (input: DrainInput, name: string): boolean => {
 const isDrainedElsewhere = ({ running, node }: DrainInput, name: string): boolean =>
   running.some(
     ({ phase, plan }) =>
-      phase !== 'done' && plan.target.node !== node && plan.drains?.some((drain) => drain.name === name),
+      phase !== 'done' &&
+      plan.target.node !== node &&
+      (plan.announcedDrains ?? plan.drains?.map((drain) => drain.name))?.includes(name),
   );
 
 /** Whether the action ends or keeps an earlier drain. An undrain ends any that HAProxy reports, whoever has set it. */
@@ -66,31 +68,49 @@ const takesDrainOver = (
   { server: { live }, state }: PoolMembership,
   name: string,
 ): boolean =>
-  (isUndrain(input) && (live?.admin ?? state) === 'drained') ||
+  (isUndrain(input) && state === 'drained' && live?.admin !== 'ready') ||
   (wasLeftDrained(input, name) && live?.admin !== 'disabled');
 
+/** Returns what a drain of the server would not protect. */
+const unprotectedWork = ({ backend, server: { live }, runtime }: PoolMembership): Partial<HaproxyDrain> => ({
+  ...(runtime?.hasOldWorker && { hasOldWorker: true }),
+  ...(live?.openWork === 'lasting' && { hasLastingWork: true }),
+  ...(backend.isSticky && !live?.isIdle && { hasStickyClients: true }),
+});
+
+/** Decides how an undrain puts back a server that is in maintenance, or has a weight of 0. */
+const enablingDecision = (drain: HaproxyDrain, { disabledBy }: LiveServer): Decision =>
+  disabledBy === undefined
+    ? `${drain.name} is disabled by its configuration, by DNS or by a server that it tracks`
+    : { ...drain, isLeftOver: true, ends: disabledBy };
+
+const isUsed = ({ server: { live }, state }: PoolMembership): boolean =>
+  live ? isInService(live) : state !== 'drained' && state !== 'down';
+
+const isEnabling = (drain: Drain): boolean => drain.kind === 'haproxy' && drain.ends !== undefined;
+
 const haproxyDecision = (input: DrainInput, membership: PoolMembership, isInterrupted: boolean): Decision => {
-  const { balancer, backend, server, state } = membership;
+  const { balancer, backend, server } = membership;
   const { node } = balancer.instance;
   const nameOf = ({ name }: PoolMembership['server']): string =>
     haproxyDrainName(backend.name, name, balancer.instance);
   const name = nameOf(server);
   const isLeftOver = takesDrainOver(input, membership, name);
   const peers = backend.servers.filter((peer) => peer !== server);
-  const isUsed = server.live ? isInService(server.live) : state !== 'drained' && state !== 'down';
-  const needsDrain = (isDeliberate(input) || (isInterrupted && isUsed)) && peers.length > 0;
+  const needsDrain = (isDeliberate(input) || (isInterrupted && isUsed(membership))) && peers.length > 0;
   const restartsBalancer =
     node === input.node && interruptedUnits(input.changes).includes(balancer.service.unit);
   if ((!needsDrain && !isLeftOver) || restartsBalancer) return undefined;
-  const { client, hasOldWorker, problem = 'it has no runtime API' } = membership.runtime ?? {};
+  const { client, problem = 'it has no runtime API' } = membership.runtime ?? {};
   if (client === undefined || server.live === undefined)
     return `${balancer.service.name} on ${node} cannot drain a server: ${client ? `it has not loaded ${server.name}` : problem}`;
   const drain = { kind: 'haproxy', name, node, client, backend: backend.name, server: server.name } as const;
+  if (isUndrain(input) && server.live.admin === 'disabled') return enablingDecision(drain, server.live);
   if (!needsDrain || (isLeftOver && server.live.admin === 'drained')) return { ...drain, isLeftOver: true };
   if (server.live.admin !== 'ready') return alreadyOut(name);
   const hasPeer = peers.some((peer) => isInService(peer.live) && !isDrainedElsewhere(input, nameOf(peer)));
   return hasPeer
-    ? { ...drain, ...(hasOldWorker && { hasOldWorker }) }
+    ? { ...unprotectedWork(membership), ...drain }
     : `${server.name} is the last server of ${membership.pool}`;
 };
 
@@ -196,11 +216,18 @@ const serverDecisions = (input: DrainInput): readonly ServerDecision[] => {
   const interrupted = changedInstances(cluster, [...changesOfKind(changes, 'restart'), ...roughReloads]);
   const relevantChanges = changesOfKind(changes, 'restart', 'reload', 'start', 'drain', 'undrain');
   const instances = changedInstances(cluster, relevantChanges);
-  return instances
+  const servers = instances
     .flatMap((instance) =>
       decisionsFor(input, instance, interrupted.includes(instance) && isUp(instance.unit)),
     )
     .map((server) => unlessStopped(input, instances, server));
+  // The end of a drain must not also end somebody's maintenance in another pool. That takes a second undrain.
+  const endsDrain = servers.some(({ decision }) => typeof decision === 'object' && !isEnabling(decision));
+  return servers.map(({ front, decision }) =>
+    endsDrain && typeof decision === 'object' && isEnabling(decision)
+      ? { front, decision: `${decision.name} stays disabled until a further undrain` }
+      : { front, decision },
+  );
 };
 
 /** Returns the plan's `drains`, and as `undrained` the reasons why other servers remain as they are. */
@@ -215,7 +242,14 @@ export const drainsOf = (input: DrainInput): Pick<Plan, 'drains' | 'undrained'> 
 };
 
 /** Warns of the end of a drain that somebody else has caused. */
-const foreignDrainHazard = (changeSet: ChangeSet, { name }: Drain): string | [] => {
+const foreignDrainHazard = (changeSet: ChangeSet, drain: Drain): string | [] => {
+  const { name } = drain;
+  if (drain.kind === 'haproxy' && drain.ends !== undefined) {
+    const deed = drain.ends.includes('maintenance')
+      ? `put ${name} into maintenance`
+      : `given ${name} a weight of 0`;
+    return `somebody has ${deed}, and may need it to stay out of service`;
+  }
   const record = recordOf(changeSet, name);
   if (record !== undefined && record.by === undefined) return [];
   return `${record?.by ?? 'somebody else'} has drained ${name}, and may need it to stay out of service`;
@@ -236,6 +270,51 @@ export const undrainHazards = (changeSet: ChangeSet): readonly string[] => {
   );
 };
 
+/** Warns of the requests that would fail although their server is drained first. A deliberate drain cuts none. */
+export const unprotectedWorkHazards = (changeSet: ChangeSet): readonly string[] => {
+  const input = { ...changeSet, running: [] };
+  return ((!isDeliberate(input) && drainsOf(input).drains) || []).flatMap((drain) =>
+    drain.kind === 'haproxy'
+      ? [
+          ...(drain.hasLastingWork
+            ? [`${drain.name} has long-running requests or connections, which would be cut`]
+            : []),
+          ...(drain.hasStickyClients
+            ? [
+                `clients with a sticky session on ${drain.name} are sent there despite a drain, so their requests may fail`,
+              ]
+            : []),
+        ]
+      : [],
+  );
+};
+
+/** Warns if another console is draining the last servers that would be left. */
+export const concurrentDrainHazards = (
+  changeSet: ChangeSet & { readonly running?: readonly Action[] },
+): readonly string[] => {
+  const ownUnits = interruptedUnits(changeSet.changes);
+  // The forecast already counts a peer that is being interrupted as down.
+  const running = (changeSet.running ?? []).filter(
+    ({ plan }) =>
+      plan.announcedDrains && !interruptedUnits(plan.changes).some((unit) => ownUnits.includes(unit)),
+  );
+  if (running.length === 0) return [];
+  const { drains: remaining = [] } = drainsOf({ ...changeSet, running });
+  return (drainsOf({ ...changeSet, running: [] }).drains ?? [])
+    .filter(({ name }) => !remaining.some((drain) => drain.name === name))
+    .map(({ name }) => `another console drains the servers that would take over from ${name}`);
+};
+
+/** Says that the clients of a member with a role lose their connections, because such a server is not drained. */
+export const cutConnectionEffects = ({ cluster, changes }: ChangeSet): readonly string[] =>
+  changedInstances(cluster, changes, interruptedUnits).flatMap((instance) =>
+    instance.memberRole !== undefined &&
+    poolMemberships(cluster, instance).some(({ server }) => server.live?.openWork)
+      ? `The open connections from HAProxy to ${instance.service} on ${instance.node} are cut, so their clients must reconnect.`
+      : [],
+  );
+
 /** Warns of a stop behind a server that the operator may still take for drained. */
 export const vanishedDrainHazards = (input: ChangeSet): readonly string[] => {
   const { cluster, changes } = input;
@@ -247,14 +326,23 @@ export const vanishedDrainHazards = (input: ChangeSet): readonly string[] => {
     .map(({ name }) => `${name} is no longer drained, so requests will fail`);
 };
 
-/** Whether each service that the plan changes works on another node, together with the proxies in front of it. */
-export const hasWorkingPeers = (cluster: Cluster, { target, changes }: Plan): boolean =>
+/**
+ * Whether each service that the plan changes works on another node, together with the proxies in front of it. The nodes
+ * of the `running` actions do not count.
+ */
+export const hasWorkingPeers = (
+  cluster: Cluster,
+  { target, changes }: Plan,
+  running: readonly Pick<Action, 'plan'>[] = [],
+): boolean =>
   changedInstances(cluster, changes)
     .map(({ service }) => membersOf(cluster, service).filter(({ node }) => node !== target.node))
     .every(
       (peers) =>
         peers.length === 0 ||
-        peers.some((peer) => withLocalProxies(cluster, peer).every((one) => isAvailable(cluster, one))),
+        peers
+          .filter(({ node }) => running.every(({ plan }) => plan.target.node !== node))
+          .some((peer) => withLocalProxies(cluster, peer).every((one) => isAvailable(cluster, one))),
     );
 
 /** Whether the name that confirms the plan is asked for an outage, and not for some other risk. */
@@ -271,7 +359,7 @@ export const balancerRefusals = (
   { drains, undrained }: ReturnType<typeof drainsOf>,
 ): readonly string[] => {
   if (verb === 'drain' && undrained !== undefined) return undrained;
-  const recorded = cluster.facts.leftDrained.get(target.node) ?? [];
+  const recorded = recordedDrains(cluster);
   const isKeptOut = ({ name, isLeftOver }: Drain) =>
     isLeftOver && recorded.some((server) => server.name === name && server.isDeliberate);
   if (verb === 'drain' && drains?.every(isKeptOut)) return drains.map(({ name }) => alreadyOut(name));

@@ -31,7 +31,13 @@ import { changedInstances } from './changed-instances.ts';
 import type { ChangeSet } from './changes.ts';
 import { managedHazards } from './cluster-manager-hazards.ts';
 import { configTestHazards } from './config-tests.ts';
-import { drainsOf, undrainHazards, vanishedDrainHazards } from './drains.ts';
+import {
+  concurrentDrainHazards,
+  drainsOf,
+  undrainHazards,
+  unprotectedWorkHazards,
+  vanishedDrainHazards,
+} from './drains.ts';
 import { endedRuns, erasedFileHazards } from './erased-files.ts';
 import { createDownPredicate } from './forecast.ts';
 import { oneShotHazards } from './one-shots.ts';
@@ -291,6 +297,8 @@ const HAZARD_FINDERS: readonly ((input: HazardInput) => readonly string[])[] = [
   configTestHazards,
   forgottenDrainHazards,
   undrainHazards,
+  unprotectedWorkHazards,
+  concurrentDrainHazards,
   vanishedDrainHazards,
   lostInRebootHazards,
   nodeDownHazards,

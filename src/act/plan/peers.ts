@@ -22,7 +22,7 @@ import { hasUnit } from '../../model/topology/service-units.ts';
 import type { Service } from '../../model/topology.ts';
 import type { UnitTraffic } from '../../model/traffic.ts';
 import { isUp } from '../../model/unit-state.ts';
-import { type PoolMembership, poolMemberships, unreadBalancer } from './balancers.ts';
+import { mayBeLeftOut, type PoolMembership, poolMemberships, unreadBalancer } from './balancers.ts';
 import { isRecordedAsDrained } from './drains.ts';
 import { peersWithSameCommands } from './same-work.ts';
 
@@ -65,6 +65,8 @@ const poolObstacle = (
   // The balancer turns to a member with a role once that role changes, and to a repaired one once it works.
   if (peer.memberRole !== undefined || repairedBefore.has(peer.id)) return undefined;
   if (state === 'down') return `${pool} has marked ${peer.node} as down`;
+  if (mayBeLeftOut(cluster, membership))
+    return `${pool} may leave ${peer.node} out until its fail_timeout has passed`;
   // Not every way to drain a server is logged: a weight of 0 is not.
   const isUnused = getsNoRequests(trafficAt(cluster, front), trafficAt(cluster, own.front));
   return state === 'in-use' && isUnused ? `${pool} sends no requests to ${peer.node}` : undefined;
@@ -146,10 +148,15 @@ const mayHaveClients = ({ cluster, service, instance }: Takeover): boolean =>
 const equivalenceSafety = (takeover: Takeover, peer: InstanceState, remains: string): Safety => {
   const { cluster, service, instance } = takeover;
   if (service.interchangeable === false) return unproved('the topology has "interchangeable: false"');
-  const common = poolMemberships(cluster, instance).find(
-    (own) => poolObstacle(takeover, own, peer) === undefined,
-  );
-  if (common !== undefined) return safe(`${remains}, and both are behind ${common.pool}`);
+  const memberships = poolMemberships(cluster, instance);
+  const common = memberships.find((own) => poolObstacle(takeover, own, peer) === undefined);
+  const keyed = memberships.find(({ backend }) => backend.isKeyed);
+  if (keyed !== undefined && !service.interchangeable)
+    return unproved(
+      `${keyed.pool} chooses the server by a key of the request, so the instances may be shards. If they are not, set "interchangeable: true" for ${service.name} in the topology`,
+    );
+  if (common !== undefined && keyed === undefined)
+    return safe(`${remains}, and both are behind ${common.pool}`);
   if (service.interchangeable) return safe(`${remains}, and its description has "interchangeable: true"`);
   return mayHaveClients(takeover)
     ? unproved(

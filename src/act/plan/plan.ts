@@ -51,7 +51,7 @@ import type { ChangeSet } from './changes.ts';
 import { changeSetOf, withUnitsToVerify } from './changes.ts';
 import { configTestRefusals, configTestsOf } from './config-tests.ts';
 import { resolveConflicts, touchedUnits } from './conflicts.ts';
-import { balancerRefusals, drainsOf } from './drains.ts';
+import { balancerRefusals, cutConnectionEffects, drainsOf } from './drains.ts';
 import { estimateMs } from './estimate.ts';
 import { type ForecastScope, forecastChanges } from './forecast.ts';
 import { refusalsFor } from './guard.ts';
@@ -231,7 +231,12 @@ export const guardedAction = (request: PlanInput) => {
   const changeSet = changeSetOf(context, affectedByTopology);
   const affected = withUnitsToVerify(context, affectedByTopology, changeSet);
   const { effects: systemdEffects, refusals: systemdRefusals } = sideEffectsOf(changeSet);
-  const effects = [...systemdEffects, ...uncheckedServerEffects(changeSet), ...stopAuthorEffects(changeSet)];
+  const effects = [
+    ...systemdEffects,
+    ...uncheckedServerEffects(changeSet),
+    ...cutConnectionEffects(changeSet),
+    ...stopAuthorEffects(changeSet),
+  ];
   const allUnits = touchedUnits(affected);
   const startingUnits = spec.needsHealth ? allUnits : [];
   const privileges = privilegesFor(request, context, affected.units);

@@ -208,6 +208,9 @@ const planSteps = (input: RolloutInput, { gated }: Pick<RolloutPlan, 'gated'>): 
     name,
     batch,
     ...(input.customCommand && { customCommand: input.customCommand }),
+    ...(input.finished && {
+      finished: input.finished.map((step) => ({ ...step, plan: planStep(input, step.target, []) })),
+    }),
   };
   if (targets.length === 0 || targets.length > TARGETS_MAX) {
     const refusal =
@@ -265,7 +268,7 @@ const needsTypedConfirmation = (plan: RolloutPlan): boolean => plan.confirmation
  */
 export const planRollout = (input: RolloutInput): RolloutPlan => {
   const [target, ...otherTargets] = uniqueTargets(input.targets);
-  if (target !== undefined && otherTargets.length === 0)
+  if (target !== undefined && otherTargets.length === 0 && input.finished === undefined)
     return rolloutOfOne(planAction({ ...input, target }));
   const isGatedVerb = canRoll(input.verb) && !isAdHoc(input.customCommand);
   const mayStart = isGatedVerb || verbs[input.verb].needsHealth;

@@ -18,7 +18,7 @@ import { createScheduler, type Scheduler, type SchedulerOptions } from './schedu
 export type RolloutsOptions = Omit<SchedulerOptions, 'runner'> & {
   /** The cluster's name, for the audit log. */
   readonly clusterName: string;
-  readonly runner: Pick<Runner, 'execute' | 'objections' | 'cancel'>;
+  readonly runner: Pick<Runner, 'execute' | 'objections' | 'cancel' | 'retract'>;
   readonly audit: Pick<Audit, 'write'>;
 };
 

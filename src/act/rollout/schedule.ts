@@ -11,18 +11,19 @@ import type { Cluster } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { Rollout, RolloutStep } from '../../model/rollout.ts';
 import { formatAge } from '../../model/text/durations.ts';
-import { endOfRunText, type Run, runsOf } from '../outcome/last-look.ts';
 import { requestCostText } from '../outcome/request-cost.ts';
 import { awaitsRequests } from '../outcome/requests.ts';
 import { type Moment, settle, type Waiting, waiting } from '../outcome/settle.ts';
 import { isCanaryBatch } from '../plan/canary.ts';
 import { stopsNoRunningUnit } from '../plan/conflicts.ts';
+import { hasWorkingPeers } from '../plan/drains.ts';
 import { RECOVERING, stepLabel } from '../plan/rollout-text.ts';
 import type { ExecuteOptions, Runner } from '../run/run.ts';
 import type { RunnerOptions } from '../run/runner-options.ts';
 import { dueFixStep, fixBaseline, fixStepObstacle, hasOutageEnded, isRecovering } from './fix.ts';
 import { type Baseline, baselineOf, handoverObjection, whyGateIsClosed } from './health-gate.ts';
 import { inRolloutOrder, roleOf } from './order.ts';
+import { inheritedSteps, type ProvedStep, provedStep, relapseText, watchedDuring } from './relapse.ts';
 import { doneSummary, failedSummary, notFixedText, skippedStepsText, stoppedSummary } from './summary.ts';
 
 /** After its last step, a fix waits this long for the health checks to follow, unless it sees something recover. */
@@ -31,7 +32,7 @@ const SETTLE_MS = 15_000;
 const OVERTAKE_AFTER_MS = 10_000;
 
 export type SchedulerOptions = Pick<RunnerOptions, 'cluster' | 'subscribe' | 'pollNow' | 'clock'> & {
-  readonly runner: Pick<Runner, 'execute' | 'objections'>;
+  readonly runner: Pick<Runner, 'execute' | 'objections' | 'retract'>;
   /** Receives the rollout after every change. */
   readonly onRollout: (rollout: Rollout) => void;
 };
@@ -99,13 +100,6 @@ const isCanary = (cluster: Cluster, { plan, steps }: Rollout, stepNumber: number
   return isCanaryBatch(cluster, position);
 };
 
-/** A step that has succeeded, with the runs that must continue until the rollout ends. */
-type ProvedStep = { readonly plan: Plan; readonly action: Action; readonly runs: readonly Run[] };
-
-/** Whether `later` leaves the runs of `earlier` alone. A client may crash when another service restarts. */
-const isIndependentOf = ({ target: earlier }: Plan, { target: later }: Plan): boolean =>
-  earlier.kind === 'instance' && later.kind === 'instance' && earlier.service === later.service;
-
 /** Whether a requested pause applies. After the last step of an ordinary rollout there is nothing to pause. */
 const mustPause = (rollout: Rollout): boolean =>
   rollout.pendingRequest === 'pause' && (rollout.plan.verb === 'fix' || rollout.steps.some(isWaiting));
@@ -125,7 +119,10 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
   const rolloutAbort = new AbortController();
   /** Aborted only when the operator ends the rollout, which then waits neither for a canary nor for a fix's start. */
   const operatorAbort = new AbortController();
-  let provedSteps: readonly ProvedStep[] = [];
+  let provedSteps = inheritedSteps(clusterBefore, plan);
+  /** The steps that have lost their success, and the ids of those whose servers may still have to be drained. */
+  let retractedActions: readonly Action[] = [];
+  const retractingIds = new Set<string>();
   /** When each step of a fix that stops no running unit began, by the name of its target. */
   const startTimesMs = new Map<string, number>();
   const mayAwaitLaterStep = ({ target }: Plan): boolean =>
@@ -211,14 +208,13 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
     const part = { rollout: rollout.id, step: stepNumber, of: rollout.steps.length };
     if (isNonDisruptiveFix) startTimesMs.set(targetName(step.target), clock.activeMs());
     const stepRequest = requestFor(step, stepNumber, isNonDisruptiveFix);
-    provedSteps = provedSteps.filter((proved) => isIndependentOf(proved.plan, step));
+    provedSteps = provedSteps.map((proved) => watchedDuring(proved, step));
     const action = await options.runner.execute(step, { ...stepRequest, part });
     lastEndMs = clock.now();
     servesSinceMs = Math.max(servesSinceMs, action.servesSinceMs ?? lastEndMs);
     if (isGoodOutcome(action.outcome)) {
       succeededTargets = [...succeededTargets, step.target];
-      const runs = isFix ? [] : runsOf(options.cluster(), step, action.startedAtMs);
-      provedSteps = [...provedSteps, { plan: step, action, runs }];
+      if (!isFix) provedSteps = [...provedSteps, provedStep(options.cluster(), action)];
       baseline = baselineOf(options.cluster(), baseline, succeededTargets);
     } else if (!plan.gated && !isFix && action.outcome !== 'cancelled') {
       // Without gates, the steps on other nodes do not depend on this one.
@@ -234,23 +230,52 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
     updateStep(step, { state: 'ended', action });
   };
 
-  /** Withdraws the success of a step whose service has ended since, even if systemd has started it again. */
-  const noteRelapse = (cluster: Cluster): void => {
-    for (const proved of provedSteps) {
-      const [text] = proved.runs.flatMap((run) => endOfRunText(cluster, run) ?? []);
-      if (text === undefined) continue;
-      provedSteps = provedSteps.filter((other) => other !== proved);
-      if (plan.gated) hasFatalFailure = true;
-      else hasFailedNode = true;
-      const message = `it was healthy, but ${text}`;
-      updateStep(proved.plan, {
-        action: { ...proved.action, outcome: 'not-healthy', message, storedMessage: undefined },
-      });
-    }
+  /** Resolves when a failed instance may leave its balancer: when a peer works, or no step can still bring one back. */
+  const awaitStandIn = (failedPlan: Plan): Promise<unknown> =>
+    settle({ ...options, signal: new AbortController().signal }, () => {
+      const running = rollout.steps.filter(isRunning);
+      return running.length === 0 || hasWorkingPeers(options.cluster(), failedPlan, running) || waiting();
+    });
+
+  /** Withdraws the success of a step, in the rollout and in the audit log, and has its servers drained again. */
+  const retract = async ({ action: succeeded }: ProvedStep, text: string): Promise<void> => {
+    if (plan.gated) hasFatalFailure = true;
+    else hasFailedNode = true;
+    const { id, plan: stepPlan } = succeeded;
+    const message = `it was healthy, but ${text}`;
+    const failed: Action = {
+      ...succeeded,
+      outcome: 'not-healthy',
+      message,
+      storedMessage: undefined,
+      stage: undefined,
+    };
+    retractingIds.add(id);
+    updateStep(stepPlan, { action: failed });
+    const action = await options.runner.retract(failed, request, () => awaitStandIn(stepPlan));
+    retractingIds.delete(id);
+    retractedActions = [...retractedActions, action];
+    interruption.abort();
+    updateStep(stepPlan, { action });
+  };
+
+  /** Retracts the steps whose services have failed since their success. Returns whether there are any. */
+  const noteRelapses = (cluster: Cluster, isOverdue = false): boolean => {
+    const scope = { before: clusterBefore, touchedNodes: touchedNodes(), isOverdue };
+    const relapses = provedSteps.flatMap((proved) => {
+      const text = relapseText(cluster, proved, scope);
+      return text === undefined ? [] : { proved, text };
+    });
+    provedSteps = provedSteps.filter((step) => relapses.every(({ proved }) => proved !== step));
+    for (const { proved, text } of relapses) void retract(proved, text);
+    return relapses.length > 0;
   };
 
   const touchedNodes = (): ReadonlySet<NodeName> =>
-    new Set(rollout.steps.filter((step) => !isWaiting(step)).map((step) => step.plan.target.node));
+    new Set([
+      ...rollout.steps.filter((step) => !isWaiting(step)).map((step) => step.plan.target.node),
+      ...(plan.finished ?? []).map(({ target }) => target.node),
+    ]);
 
   /** Returns what the gate before the `duePlans` waits for; undefined if it is open. */
   const gateObjection = (
@@ -310,10 +335,14 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
     report('gate', objection);
     wait.gateClosedAtMs ??= waitedMs;
     const hasTimedOut = waitedMs - wait.gateClosedAtMs >= plan.gateMs;
-    return hasTimedOut ? stoppedEnding(`stopped after ${formatAge(plan.gateMs)} of ${objection}`) : undefined;
+    if (!hasTimedOut || noteRelapses(options.cluster(), true)) return undefined;
+    return stoppedEnding(`stopped after ${formatAge(plan.gateMs)} of ${objection}`);
   };
 
-  const failedEnding = (): Ending => ({ state: 'stopped', message: failedSummary(rollout) });
+  const failedEnding = (): Ending => ({
+    state: 'stopped',
+    message: failedSummary(rollout, retractedActions),
+  });
 
   const earlyEnding = (): Ending => {
     // The server of an abandoned step may be left drained, which only that step's result says.
@@ -330,12 +359,13 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
   /** Decides what happens next. Only polls from the wall time `sinceMs` on can open the gate. */
   const decide = ({ sinceMs, waitedMs }: Moment, wait: WaitTimes): Decision => {
     const cluster = options.cluster();
-    noteRelapse(cluster);
+    noteRelapses(cluster);
     const isPaused = mustPause(rollout);
     const mustStop = rollout.pendingRequest === 'abort' || hasFatalFailure;
     const duePlans = isPaused || mustStop ? [] : dueSteps(cluster, rollout, mayAwaitLaterStep);
     // A step that joins running ones needs no gate, and a stop or a pause waits until they have ended.
     if (rollout.steps.some(isRunning)) return duePlans[0] ?? waiting();
+    if (retractingIds.size > 0) return waiting();
     if (mustStop) return earlyEnding();
     if (isPaused) {
       reportPause(cluster);

@@ -45,12 +45,16 @@ export const stoppedSummary = (reason: string, rollout: Rollout): string =>
 const resultText = (plan: RolloutPlan, action: Action): string =>
   `${stepLabel(plan, action.plan.target)}: ${action.storedMessage ?? action.message}`;
 
-/** Returns the result of the first step that has failed, and then counts the other failures or names what is left. */
-export const failedSummary = (rollout: Rollout): string => {
+/**
+ * Returns the result of the first step that has failed, and then counts the other failures or names what is left. The
+ * `retracted` steps, which have lost their success, may belong to the rollout that this one continues.
+ */
+export const failedSummary = (rollout: Rollout, retracted: readonly Action[] = []): string => {
   const { plan, steps } = rollout;
-  const [first, ...others] = steps.flatMap(({ action }) =>
-    action === undefined || isGoodOutcome(action.outcome) ? [] : action,
-  );
+  const [first, ...others] = new Set([
+    ...retracted,
+    ...steps.flatMap(({ action }) => (action === undefined || isGoodOutcome(action.outcome) ? [] : action)),
+  ]);
   const failure = first === undefined ? 'a step has failed' : resultText(plan, first);
   return others.length > 0
     ? `${failure}; ${plural(others.length, 'other step')} did not succeed either`

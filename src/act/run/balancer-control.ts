@@ -1,7 +1,7 @@
 /** Takes one server out of its load balancer, and puts it back: through HAProxy's API, or with the topology's commands. */
 
 import { isInService } from '../../model/backends.ts';
-import { DRAIN_WAIT_MS, stateCommand } from '../../model/drain.ts';
+import { DRAIN_WAIT_MS, restoreCommand, stateCommand } from '../../model/drain.ts';
 import type { Drain, HaproxyDrain } from '../../model/drain-schema.ts';
 import { formatAge } from '../../model/text/durations.ts';
 import { plural } from '../../model/text/phrases.ts';
@@ -12,7 +12,7 @@ import { settle, waiting } from '../outcome/settle.ts';
 import type { RunnerOptions } from './runner-options.ts';
 
 const POLL_MS = 500;
-/** Clients keep other connections open for hours, so a longer wait would rarely help. */
+/** The wait for TCP connections that are known to last. Clients keep those open for hours. */
 const TCP_WAIT_MS = 5000;
 const COMMAND_TIMEOUT_MS = 120_000;
 /** The exit code by which the topology's command reports that somebody else has taken the server out. */
@@ -27,6 +27,8 @@ export type ControlResult = {
   readonly problem?: string;
   /** The problem is that no other server is in service. */
   readonly isLastServer?: true;
+  /** The problem is that requests or connections have outlasted the wait. */
+  readonly hasOpenWork?: true;
   /** An addition to the action's result. */
   readonly note?: string;
 };
@@ -39,7 +41,8 @@ export type ControlContext = Pick<RunnerOptions, 'connections' | 'clock'> & {
 
 /** Sends an optional change, and resolves with the server's state after it; undefined if that could not be read. */
 const readServer = async (shell: NodeShell, drain: HaproxyDrain, state?: 'drain' | 'ready') => {
-  const servers = await queryServers(shell, drain.client, state && stateCommand(drain, state));
+  const change = state === 'ready' ? restoreCommand(drain) : state && stateCommand(drain, state);
+  const servers = await queryServers(shell, drain.client, change);
   const inBackend = servers?.filter(({ backend }) => backend === drain.backend) ?? [];
   const server = inBackend.find(({ name }) => name === drain.server);
   return server && { ...server, hasPeer: inBackend.some((peer) => peer !== server && isInService(peer)) };
@@ -90,7 +93,7 @@ const drainInHaproxy = async (
   if (before.admin === 'disabled' || before.hasOwnDrain)
     return { isDrained: false, note: `somebody else has disabled ${drain.name}` };
   if (!before.hasPeer) return { isDrained: false, ...LAST_SERVER };
-  const waitMs = before.isHttp ? DRAIN_WAIT_MS : TCP_WAIT_MS;
+  const waitMs = drain.hasLastingWork && !before.isHttp ? TCP_WAIT_MS : DRAIN_WAIT_MS;
   const read = async (state?: 'drain') => {
     const server = await readServer(shell, drain, state);
     return {
@@ -104,8 +107,13 @@ const drainInHaproxy = async (
     { first: await read('drain'), next: read },
     (reading) => reading.open && `draining, waiting for ${reading.open}`,
   );
-  if (open !== undefined && !context.signal.aborted)
-    return { isDrained: true, note: `${open} did not end within ${formatAge(waitMs)}` };
+  if (open !== undefined && !context.signal.aborted) {
+    const text = `${open} did not end within ${formatAge(waitMs)}`;
+    // HAProxy does not show whether its old worker has anything on this server.
+    return drain.hasLastingWork || server?.sessions === 0
+      ? { isDrained: true, note: text }
+      : { isDrained: true, problem: text, hasOpenWork: true };
+  }
   if (server === undefined) return { isDrained: true, problem: UNREADABLE };
   if (server.admin === 'ready') return { isDrained: false, problem: 'HAProxy keeps sending it requests' };
   // The peer may have failed meanwhile, or another console may have drained it at the same moment.
@@ -130,10 +138,13 @@ const restoreInHaproxy = async (
       isDrained: server?.admin !== 'ready',
       problem: server ? "it fails HAProxy's check" : UNREADABLE,
     };
-  if (server?.admin === 'disabled')
-    return { isDrained: false, note: `somebody else has disabled ${drain.name}, so it stays out of service` };
-  if (server?.hasOwnDrain) server = await readServer(shell, drain, 'ready');
-  return server && !server.hasOwnDrain ? { isDrained: false } : { isDrained: true, problem: UNREADABLE };
+  // "ready" also ends a maintenance, but that replaces a drain, and so never comes with one.
+  const mayEnable = server?.disabledBy?.every((setting) => drain.ends?.includes(setting));
+  if (server?.hasOwnDrain || mayEnable) server = await readServer(shell, drain, 'ready');
+  if (server === undefined || server.hasOwnDrain) return { isDrained: true, problem: UNREADABLE };
+  return server.admin === 'disabled'
+    ? { isDrained: false, note: `somebody else has disabled ${drain.name}, so it stays out of service` }
+    : { isDrained: false };
 };
 
 /** Resolves with the exit code, if there is one, and with a description of a failure. */

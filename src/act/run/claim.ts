@@ -53,8 +53,9 @@ export const claimAction = async (
   const withdrawNote = () => lease?.end(false);
   // 'busy' also stands for "not written yet": in both cases the record is written without the lock below.
   let auditResult: AuditResult | 'condition-not-met' | 'busy' = 'busy';
-  // An action that interrupts nothing cannot conflict with another one. An ad hoc command has no units to announce.
-  if (otherConsoles !== undefined && verbs[plan.verb].interrupts && !isAdHoc(plan.customCommand)) {
+  const mayConflict = verbs[plan.verb].interrupts || plan.drains?.some(({ isLeftOver }) => !isLeftOver);
+  // An ad hoc command has no units to announce.
+  if (otherConsoles !== undefined && mayConflict && !isAdHoc(plan.customCommand)) {
     lease = await otherConsoles.take(
       intent.id,
       plan,
@@ -68,7 +69,8 @@ export const claimAction = async (
     }
     if (lease === undefined) return { ok: false, objections };
     auditResult = await audit.writeIf(intent, async () => {
-      await otherConsoles.readAudit();
+      // A drain that has just ended is no longer an open action, and its server is still out.
+      await Promise.all([otherConsoles.readAudit(), plan.drains && options.readAuditFacts?.()]);
       return mayRun();
     });
   }
@@ -85,8 +87,15 @@ export const claimAction = async (
   }
   return {
     ok: true,
-    // If the action may still be running, its note stays until it expires.
-    release: async ({ outcome, isAbandoned = false }) =>
-      lease?.end(isAbandoned || outcome === 'unknown' || outcome === 'timeout'),
+    // If the action may still be running, its note stays until it expires. So does that of a drain which no balancer
+    // reports, because its command may take less time than another console needs for its checks.
+    release: async ({ outcome, isAbandoned = false, leftDrained = [] }) => {
+      const hasUnseenDrain = plan.drains?.some(
+        ({ kind, name }) => kind === 'commands' && leftDrained.includes(name),
+      );
+      await lease?.end(
+        isAbandoned || outcome === 'unknown' || outcome === 'timeout' || hasUnseenDrain === true,
+      );
+    },
   };
 };

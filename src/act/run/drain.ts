@@ -49,6 +49,9 @@ const worksAfterFailure = async (
   return result === true;
 };
 
+/** Whether a failed command has ended. After a timeout or a lost result, it may still take effect. */
+const isOver = ({ outcome }: ActionEnd): boolean => outcome === 'failed' || outcome === 'not-healthy';
+
 const wasDrainedBefore = ({ isLeftOver, isRepeated }: Drain): boolean => Boolean(isLeftOver || isRepeated);
 
 export type Drainer = ReturnType<typeof createDrainer>;
@@ -79,19 +82,33 @@ export const createDrainer = (
       record(drain, await restoreServer(context, drain, false));
   };
 
-  /** Drains the servers. Resolves with the reason why the command must not be sent; usually with undefined. */
+  /** Drains one server. Resolves with the reason why the command must not be sent; usually with undefined. */
+  const drainOne = async (drain: Drain): Promise<string | undefined> => {
+    const { problem, isLastServer, hasOpenWork } = record(drain, await drainServer(context, drain));
+    if (signal.aborted) return undefined;
+    // Whoever has taken the server out may put it back at any time.
+    if (problem === undefined)
+      return !drained.has(drain) && plan.verb === 'drain'
+        ? `${drain.name} is out of service already`
+        : undefined;
+    if (hasOpenWork) {
+      // A deliberate drain cuts nothing, and an operator who has accepted an outage expects requests to fail.
+      if (plan.verb !== 'drain' && !acceptsInterruption(plan))
+        return `on ${drain.name}, ${problem}: check the plan again`;
+      notes.push(problem);
+      return undefined;
+    }
+    if (!isLastServer || !acceptsInterruption(plan)) return `${drain.name} could not be drained: ${problem}`;
+    if (drained.has(drain)) record(drain, await restoreServer(context, drain, false));
+    notes.push(`${drain.name} was not drained: ${problem}`);
+    return undefined;
+  };
+
+  /** Drains the servers in turn, until one of them gives a reason why the command must not be sent. */
   const drainAll = async (): Promise<string | undefined> => {
     for (const drain of drains.filter(({ isLeftOver }) => !isLeftOver)) {
-      const { problem, isLastServer } = record(drain, await drainServer(context, drain));
-      if (signal.aborted) return undefined;
-      // Whoever has taken the server out may put it back at any time.
-      if (problem === undefined && !drained.has(drain) && plan.verb === 'drain')
-        return `${drain.name} is out of service already`;
-      if (problem === undefined) continue;
-      if (!isLastServer || !acceptsInterruption(plan))
-        return `${drain.name} could not be drained: ${problem}`;
-      if (drained.has(drain)) record(drain, await restoreServer(context, drain, false));
-      notes.push(`${drain.name} was not drained: ${problem}`);
+      const objection = await drainOne(drain);
+      if (objection !== undefined || signal.aborted) return objection;
     }
     return undefined;
   };
@@ -100,15 +117,15 @@ export const createDrainer = (
   const restoreAll = async (end: ActionEnd): Promise<ActionEnd> => {
     if (drained.size === 0 || plan.verb === 'drain') return end;
     const hasSucceeded = isGoodOutcome(end.outcome);
-    // After a timeout or a lost result, the command may still take effect.
-    const isOver = end.outcome === 'failed' || end.outcome === 'not-healthy';
-    if (!hasSucceeded && !(isOver && (await worksAfterFailure(options, plan, signal)))) return end;
+    if (!hasSucceeded && !(isOver(end) && (await worksAfterFailure(options, plan, signal)))) return end;
     const problems: string[] = [];
+    // A server that somebody else keeps out is no fault of a restart, but an undrain has then not done its work.
+    const disabledServers = plan.verb === 'undrain' ? problems : remarks;
     for (const drain of [...drained]) {
       const { note, ...result } = await restoreServer(context, drain, hasSucceeded);
       const { problem } = record(drain, result);
       if (problem !== undefined) problems.push(`${drain.name} is not back in service: ${problem}`);
-      else if (note !== undefined) remarks.push(note);
+      else if (note !== undefined) disabledServers.push(note);
       else restored.add(drain);
     }
     return hasSucceeded && problems.length > 0
@@ -116,9 +133,9 @@ export const createDrainer = (
       : { ...end, servesSinceMs: options.clock.now() };
   };
 
-  /** Takes the restored servers out again after their verification has failed, unless no peer works. */
+  /** Takes the restored servers out again after their services have failed, unless no peer works. */
   const withdrawAll = async (): Promise<void> => {
-    const mayWithdraw = hasWorkingPeers(options.cluster(), plan);
+    const mayWithdraw = hasWorkingPeers(options.cluster(), plan, options.otherConsoles?.open());
     for (const drain of [...restored]) {
       const { problem } = mayWithdraw ? record(drain, await withdrawServer(context, drain)) : NO_PEER;
       if (problem !== undefined) remarks.push(`${drain.name} could not be drained again: ${problem}`);
@@ -148,5 +165,12 @@ export const createDrainer = (
     };
   };
 
-  return { drainAll, undo, restoreAll, withdrawAll, describe };
+  /** Takes out the servers of an action that had ended with all of them in service. */
+  const withdrawLater = (): Promise<void> => {
+    drained.clear();
+    for (const drain of drains) restored.add(drain);
+    return withdrawAll();
+  };
+
+  return { drainAll, undo, restoreAll, withdrawAll, withdrawLater, describe };
 };

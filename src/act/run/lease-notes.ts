@@ -1,5 +1,5 @@
 /**
- * Defines the notes by which a console informs those of other accounts and hosts that it is interrupting a service:
+ * Defines the notes by which a console informs those of other accounts and hosts that it interrupts or drains a service:
  * the shell commands that write, list and remove them on a node, and the parser of the list. A note is a symbolic link
  * whose target is the text. Such a link is created atomically, is read without opening a file, and can be changed only
  * by its owner. Pure.
@@ -60,6 +60,7 @@ const noteText = ({ id, plan, user, host }: NoteContent, ageMs: number): string 
     id,
   });
   for (const unit of [...plan.units, ...plan.propagatesTo]) fields.append('unit', unit);
+  for (const { name } of plan.drains ?? []) fields.append('drain', name);
   return fields.toString();
 };
 
@@ -113,13 +114,21 @@ const actionOf = (
   const user = field('user');
   const host = field('host');
   const durationS = Number(field('for'));
-  const units = fields
-    .getAll('unit')
-    .slice(0, MAX_NOTES)
-    .map((unit) => sanitiseLine(unit, MAX_CHARS));
+  const list = (key: string, maxChars: number): readonly string[] =>
+    fields
+      .getAll(key)
+      .slice(0, MAX_NOTES)
+      .map((value) => sanitiseLine(value, maxChars));
+  const units = list('unit', MAX_CHARS);
   if (!isVerb(verb) || node === '' || user === '' || units.length === 0 || !(durationS >= 0))
     return undefined;
-  const recorded = { target: field('target'), node, units, propagatesTo: [] };
+  const recorded = {
+    target: field('target'),
+    node,
+    units,
+    propagatesTo: [],
+    drains: list('drain', 4 * MAX_CHARS),
+  };
   return {
     id: field('id') || name,
     plan: recordedPlan(recorded, verb, topology),

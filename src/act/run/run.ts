@@ -27,6 +27,7 @@ import { isIdleAction, touchedUnits } from '../plan/conflicts.ts';
 import { planAction } from '../plan/plan.ts';
 import { acceptingUnread } from '../plan/unchecked.ts';
 import { claimAction } from './claim.ts';
+import { createDrainer } from './drain.ts';
 import { checkWithFreshResults, readingLimit, withoutExpiry } from './fresh-results.ts';
 import { performAction } from './perform.ts';
 import { policyObjections } from './policy.ts';
@@ -64,6 +65,9 @@ type Execution = {
   /** Aborted when the operator asks to end an ad hoc command. */
   readonly termination: AbortController;
 };
+
+type Recorded = Pick<Execution, 'action' | 'request'>;
+type OutcomeRecord = Extract<AuditRecord, { readonly phase: 'outcome'; readonly unit: UnitName }>;
 
 const CHECKING = 'checking the current state of the cluster';
 
@@ -205,7 +209,7 @@ export const createRunner = (options: RunnerOptions) => {
     return [];
   };
 
-  const auditFields = ({ action: { id, plan }, request: { reason, part } }: Execution) => ({
+  const auditFields = ({ action: { id, plan, part }, request: { reason } }: Recorded) => ({
     ...recordHeader(id, inventory.cluster, clock.now(), reason),
     verb: plan.verb,
     ...(displayedVerb(plan) !== plan.verb && { displayedVerb: displayedVerb(plan) }),
@@ -224,7 +228,7 @@ export const createRunner = (options: RunnerOptions) => {
     ...preparationFields(options.cluster(), execution.action.plan),
   });
 
-  const outcomeRecord = (execution: Execution, end: ActionEnd, startedAtMs: number): AuditRecord => {
+  const outcomeRecord = (execution: Recorded, end: ActionEnd, durationMs: number): OutcomeRecord => {
     const { runs } = execution.action;
     return {
       phase: 'outcome',
@@ -232,7 +236,7 @@ export const createRunner = (options: RunnerOptions) => {
       outcome: end.outcome,
       message: end.message,
       notes: end.notes,
-      durationMs: Math.round(clock.monotonic() - startedAtMs),
+      durationMs: Math.round(durationMs),
       exitCode: end.exitCode,
       interrupted: end.isAbandoned,
       leftDrained: end.leftDrained,
@@ -293,7 +297,7 @@ export const createRunner = (options: RunnerOptions) => {
     });
     if (end.outcome === 'failed') options.password?.requireVerification(connection.node);
 
-    const auditResult = await audit.write(outcomeRecord(execution, end, startedAtMs));
+    const auditResult = await audit.write(outcomeRecord(execution, end, clock.monotonic() - startedAtMs));
     await claim.release(end);
     return withAuditProblem(end, auditResult);
   };
@@ -341,7 +345,35 @@ export const createRunner = (options: RunnerOptions) => {
     return execution.action;
   };
 
+  /**
+   * Records that a step has lost its success, which `action` describes. When `mayDrain` resolves, the step's
+   * servers are drained again, which a further record says. Resolves with the changed action. Never rejects.
+   */
+  const retract = async (
+    action: Action,
+    request: ExecuteOptions,
+    mayDrain: () => Promise<unknown>,
+  ): Promise<Action> => {
+    const record = async (end: ActionEnd): Promise<Action> => {
+      const endedAtMs = clock.now();
+      const fields = outcomeRecord({ action, request }, end, endedAtMs - action.startedAtMs);
+      const { message } = withAuditProblem(end, await audit.write({ ...fields, retracted: true }));
+      const changed = { ...action, endedAtMs, message };
+      options.onAction(changed);
+      return changed;
+    };
+    const end: ActionEnd = { ...pick(action, 'message', 'notes'), outcome: 'not-healthy' };
+    const recorded = await record(end);
+    if (action.plan.drains === undefined) return recorded;
+    await mayDrain();
+    const { signal } = new AbortController();
+    const drainer = createDrainer(options, action.plan, { signal, onProgress: () => {} });
+    await drainer.withdrawLater();
+    return record(drainer.describe(end));
+  };
+
   return {
+    retract,
     /** Returns the reasons why the plan would be refused now; empty if it would run. */
     objections: (plan: Plan, request: ExecuteOptions): readonly string[] =>
       preliminaryCheck(plan, request).objections,

@@ -26,6 +26,8 @@ export type RunnerOptions = {
   readonly readStartConditions?: (plan: Plan, sudoInput?: string) => Promise<void>;
   /** Reads the state of the load balancers in front of the plan's units into the facts. Never rejects. */
   readonly readBalancers?: (plan: Plan, sudoInput?: string) => Promise<void>;
+  /** Reads what earlier actions have left behind from the audit log into the facts. Never rejects. */
+  readonly readAuditFacts?: () => Promise<void>;
   /** Reads the access logs into the facts now, instead of at their next interval. Never rejects. */
   readonly readRequests?: (sinceMs: number) => Promise<void>;
   /** Reads the state of the programs that the node's process managers run into the facts. Never rejects. */

@@ -31,9 +31,6 @@ const isBackInService = (cluster: ClusterHealth, { name }: LeftDrained): boolean
   );
 };
 
-const recordedDrains = ({ facts }: ClusterHealth): readonly LeftDrained[] =>
-  [...facts.leftDrained.values()].flat();
-
 /** A drain in a balancer's log. `front` is the watched instance to which the balancer connects, if it is known. */
 type LocatedDrain = LoggedDrain & {
   readonly fullName: string;
@@ -54,6 +51,20 @@ const locatedDrains = oncePerCluster((cluster): readonly LocatedDrain[] =>
       })),
     ),
 );
+
+/** The balancer logs the drain of an action before its end, or this soon after its start, allowing for clocks, ms. */
+const LOG_DELAY_MS = 5000;
+
+/**
+ * Returns the drains in the audit log. A record no longer counts if the balancer has logged a later drain of its
+ * server, because somebody has then put it back and drained it again.
+ */
+export const recordedDrains = (cluster: ClusterHealth): readonly LeftDrained[] =>
+  [...cluster.facts.leftDrained.values()]
+    .flat()
+    .filter(({ name, sinceMs }) =>
+      locatedDrains(cluster).every((one) => one.fullName !== name || one.sinceMs <= sinceMs + LOG_DELAY_MS),
+    );
 
 /** Whether the server is drained and is a watched instance, so that `drainedServers` or a running action covers it. */
 export const isLocatedDrain = (cluster: ClusterHealth, name: string): boolean =>

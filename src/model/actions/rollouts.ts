@@ -38,9 +38,9 @@ export const rolloutOfAction = (action: Action): Rollout => {
   };
 };
 
-/** Returns the step of a rollout of one; undefined for several targets, and for a fix. */
-export const singlePlanOf = ({ verb, targets, steps }: RolloutPlan): Plan | undefined =>
-  verb !== 'fix' && targets.length === 1 ? steps[0]?.plan : undefined;
+/** Returns the step of a rollout of one; undefined for several targets, for a fix, and for a continuation. */
+export const singlePlanOf = ({ verb, targets, steps, finished }: RolloutPlan): Plan | undefined =>
+  verb !== 'fix' && targets.length === 1 && finished === undefined ? steps[0]?.plan : undefined;
 
 /** Returns the action of a rollout of one; undefined for several targets, and for a fix. */
 export const singleActionOf = ({ plan, steps }: Rollout): Action | undefined =>

@@ -77,6 +77,19 @@ function printBind(   part, parts, at) {
   for (at = 1; at <= parts; at++) print "bind" field(socket(part[at])) fields(3, "^(ssl|accept-proxy)$");
 }
 
+# Returns the option "weight" of a server as one field, if it has that option.
+function weight(   at, text) {
+  for (at = 2; at < count; at++) if (word[at] == "weight" && word[at + 1] ~ /^[0-9]+$/) text = field("weight=" (word[at + 1] + 0));
+  return text;
+}
+
+# Whether the "balance" directive hashes a part of the request other than the address of the client.
+function isKeyed(   key) {
+  key = tolower(word[2] == "hash" ? word[3] : word[2]);
+  if (key ~ /^src($|,)|^(req[.])?f?hdr(_ip)?\((x-forwarded-for|x-real-ip)[,)]/) return 0;
+  return word[2] ~ /^(uri|url_param|hdr|hash|rdp-cookie)/;
+}
+
 # The allow-list of directives.
 function directive(   name) {
   name = word[1];
@@ -89,9 +102,11 @@ function directive(   name) {
   else if (name == "no" && word[3] ~ /^(dontlog-normal|log-separate-errors)$/) print word[3] field("no");
   else if (name == "disabled" || name == "enabled") print name;
   else if (name == "bind") printBind();
-  else if (name == "server") print name field(word[2]) field(socket(word[3])) fields(4, "^((no-)?backup|disabled)$");
-  else if (name == "server-template") print name field(word[2]) field(word[3]) field(socket(word[4])) fields(5, "^(no-)?backup$");
-  else if (name == "default-server") print name fields(2, "^(no-)?backup$");
+  else if (name == "server") print name field(word[2]) field(socket(word[3])) fields(4, "^((no-)?backup|disabled)$") weight();
+  else if (name == "server-template") print name field(word[2]) field(word[3]) field(socket(word[4])) fields(5, "^(no-)?backup$") weight();
+  else if (name == "default-server") print name fields(2, "^(no-)?backup$") weight();
+  else if (name == "balance") print name field(isKeyed() ? "key" : "other");
+  else if (name == "use-server" || name == "cookie" || name == "stick" && word[2] ~ /^(on|match)$/) print name;
   else if (name == "stats" && word[2] == "socket") print "socket" field(word[3]) fields(4, "^admin$");
   else if (name == "stats" || word[2] == "use-service" || name == "monitor-uri") print "stats";
   else if (word[2] == "set-log-level" && word[3] == "silent") print "silent";

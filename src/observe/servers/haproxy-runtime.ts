@@ -54,6 +54,7 @@ export const findClient = async (
 };
 
 /** The bits of `srv_admin_state`. One more bit says that the configuration once disabled the server. */
+const FORCED_MAINTENANCE = 0x01;
 const FORCED_DRAIN = 0x08;
 /** The server has the option `track`, and the server that it tracks is drained. */
 const INHERITED_DRAIN = 0x10;
@@ -78,6 +79,23 @@ const adminStateOf = (flags: number, weight: number): LiveServer['admin'] => {
   return flags & drainFlags ? 'drained' : 'ready';
 };
 
+/**
+ * Says how a disabled server was taken out, if the runtime API can undo that. It cannot end a maintenance that is
+ * inherited or due to DNS, and has no weight to restore if the configuration gives none.
+ */
+const disabledByOf = (flags: number, weight: number, configuredWeight: number): LiveServer['disabledBy'] => {
+  const isReversible = (flags & ~(FORCED_MAINTENANCE | FORCED_DRAIN | DISABLED_AT_START)) === 0;
+  if (!isReversible || adminStateOf(flags, weight) !== 'disabled' || weight + configuredWeight === 0)
+    return undefined;
+  return [
+    ...(flags & FORCED_MAINTENANCE ? ['maintenance' as const] : []),
+    ...(weight === 0 ? ['weight' as const] : []),
+  ];
+};
+
+/** Clients are taken to have left a server after this long without a request, s. */
+const IDLE_SECONDS = 600;
+
 export type RuntimeServer = LiveServer & {
   readonly backend: string;
   readonly name: string;
@@ -99,10 +117,15 @@ const parseServers = (lines: readonly string[]): readonly RuntimeServer[] => {
     const stat = stats.get(`${backend}/${name}`);
     if (stat === undefined || !NAME.test(backend) || !NAME.test(name)) return [];
     const flags = Number(row('srv_admin_state'));
+    const weight = Number(row('srv_uweight'));
+    // `lastsess` is -1 if the server has never had a session.
+    const idleSeconds = Number(stat('lastsess'));
     return {
       backend,
       name,
-      admin: adminStateOf(flags, Number(row('srv_uweight'))),
+      admin: adminStateOf(flags, weight),
+      disabledBy: disabledByOf(flags, weight, Number(row('srv_iweight'))),
+      ...((idleSeconds < 0 || idleSeconds > IDLE_SECONDS) && { isIdle: true }),
       isUp: SERVING_STATES.includes(row('srv_op_state')),
       hasOwnDrain: (flags & FORCED_DRAIN) !== 0,
       sessions: Number(stat('scur')) + Number(stat('qcur')) || 0,
@@ -120,6 +143,28 @@ export const queryServers = async (
   const input = `${[...(change ? [change] : []), 'show servers state', 'show stat -1 4 -1'].join('; ')}\n`;
   const servers = parseServers((await shell.lines(client, { input, maxBytes: MAX_OUTPUT_BYTES })) ?? []);
   return servers.length === 0 ? undefined : servers;
+};
+
+/** Captures the backend, the server and the age in a line of `show sess`. An age has up to two units, as in 1m30s. */
+const SESSION = / be=(\S{1,100}) srv=(\S{1,100}) .{0,80}?\bage=(\w{1,20})/u;
+
+/**
+ * Resolves with the servers, as "BACKEND/SERVER", that have a request or a connection which is at least `minAgeMs` old.
+ * That limit must be less than a minute. Only the beginning of a long list is read.
+ */
+export const serversWithLastingWork = async (
+  shell: NodeShell,
+  client: Command,
+  minAgeMs: number,
+): Promise<ReadonlySet<string>> => {
+  const result = await shell.run(client, { input: 'show sess\n', maxBytes: MAX_OUTPUT_BYTES });
+  return new Set(
+    linesOf(result.ok ? result.stdout : '').flatMap((line) => {
+      const [, backend, server, age = ''] = SESSION.exec(line) ?? [];
+      const isLasting = /\d[mhd]/u.test(age) || Number.parseInt(age, 10) * 1000 >= minAgeMs;
+      return isLasting ? `${backend}/${server}` : [];
+    }),
+  );
 };
 
 const PROCESS_TABLE = ['ps', '-A', '-o', 'pid=', '-o', 'ppid=', '-o', 'comm='];

@@ -1,8 +1,9 @@
 /**
  * Derives the logs, listeners and backends of HAProxy from the sections that `configuration-haproxy.awk` prints. Pure.
  *
- * The script drops most arguments: a server keeps only the options `backup` and `no-backup`, and a log only `sample`
- * and its levels. The script also prints directives that HAProxy does not have in this form:
+ * The script drops most arguments: a server keeps only the options `backup`, `no-backup`, `disabled` and `weight=N`, and
+ * a log only `sample` and its levels. The script also prints directives that HAProxy does not have in this form:
+ * - `balance`: with the argument `key` if it hashes a part of the request other than the client's address;
  * - `hosts`: the host names that the section matches;
  * - `no-log`: `no log`, which cancels the log targets before it;
  * - `socket`: a `stats socket`, with the argument `admin` if it has that level;
@@ -10,6 +11,7 @@
  * - `stats`: HAProxy responds by itself, because of `stats`, `use-service` or `monitor-uri`.
  */
 
+import type { PoolRouting } from '../../model/backends.ts';
 import type { AccessLogSetting, LogDestination } from '../../model/server-configuration.ts';
 import {
   boundTo,
@@ -98,9 +100,18 @@ const fromTemplate = ([prefix = '', range = '', ...serverArgs]: readonly string[
   return numbers.map((number) => [`${prefix}${number}`, ...serverArgs]);
 };
 
-const backendOf = ({ name, settings }: Proxy): Backend => {
+const routingOf = (settings: readonly Directive[]): PoolRouting => {
+  const hasRules = hasDirective(settings, 'use-server');
+  const isSticky = hasRules || hasDirective(settings, 'cookie') || hasDirective(settings, 'stick');
+  return {
+    ...((hasRules || lastValue(settings, 'balance') === 'key') && { isKeyed: true }),
+    ...(isSticky && { isSticky }),
+  };
+};
+
+const backendOf = ({ name, settings }: Proxy): Backend & PoolRouting => {
   const servers: BackendServer[] = [];
-  let defaultBackupOption: string | undefined;
+  let defaultOptions: readonly string[] = [];
   for (const { name: keyword, args } of directivesNamed(
     settings,
     'default-server',
@@ -108,16 +119,17 @@ const backendOf = ({ name, settings }: Proxy): Backend => {
     'server-template',
   )) {
     if (keyword === 'default-server') {
-      defaultBackupOption = args.at(-1) ?? defaultBackupOption;
+      defaultOptions = [...defaultOptions, ...args];
       continue;
     }
     for (const [server = '', address = '', ...options] of keyword === 'server'
       ? [args]
       : fromTemplate(args)) {
       const { host, port, path } = parseAddress(address);
-      const isBackup =
-        (options.findLast((option) => option !== 'disabled') ?? defaultBackupOption) === 'backup';
-      const isDisabled = options.includes('disabled');
+      const lastOption = (part: string): string | undefined =>
+        [...defaultOptions, ...options].findLast((option) => option.includes(part));
+      const isBackup = lastOption('backup') === 'backup';
+      const isDisabled = options.includes('disabled') || lastOption('weight=') === 'weight=0';
       servers.push({
         name: cleanName(server),
         host: path ?? host,
@@ -127,7 +139,7 @@ const backendOf = ({ name, settings }: Proxy): Backend => {
       });
     }
   }
-  return { name, servers };
+  return { name, servers, ...routingOf(settings) };
 };
 
 const listenerOf = (proxy: Proxy, backends: ReadonlyMap<string, Backend>): Listener => {

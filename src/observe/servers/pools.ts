@@ -4,14 +4,21 @@
  */
 
 import { isIP } from 'node:net';
-import type { BalancerPools, Pool } from '../../model/backends.ts';
+import type { BalancerPools, LiveServer, Pool } from '../../model/backends.ts';
+import { DRAIN_WAIT_MS } from '../../model/drain.ts';
 import { withKillTimeout } from '../../model/text/shell-quote.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { type CollectorRun, defineCollector } from '../collect/collector.ts';
 import { linesOf } from '../collect/parts.ts';
 import type { NodeShell } from '../collect/shell.ts';
 import { distinct } from './directives.ts';
-import { findClient, hasOldWorker, queryServers, type RuntimeServer } from './haproxy-runtime.ts';
+import {
+  findClient,
+  hasOldWorker,
+  queryServers,
+  type RuntimeServer,
+  serversWithLastingWork,
+} from './haproxy-runtime.ts';
 import { readConfiguration } from './read-configuration.ts';
 import type { Backend, InterpretedConfiguration, Syntax } from './types.ts';
 
@@ -21,8 +28,8 @@ const MAX_LOOKUPS = 200;
 const LOOKUP_SECONDS = 2;
 
 /** A server without a port of its own is reached on the `listenerPorts`. */
-const poolOf = ({ name, servers }: Backend, listenerPorts: readonly number[] = []): Pool => ({
-  name,
+const poolOf = ({ servers, ...backend }: Backend, listenerPorts: readonly number[] = []): Pool => ({
+  ...backend,
   servers: servers.map(({ host, port, isDisabled = false, ...server }) => ({
     ...server,
     hosts: [host],
@@ -50,22 +57,31 @@ const withResolvedHosts = async (shell: NodeShell, pools: readonly Pool[]): Prom
   // The resolver may have appended a search domain.
   const aliasesOf = (host: string): readonly string[] =>
     rows.filter((row) => row.some((word) => word === host || word.startsWith(`${host}.`))).flat();
-  return pools.map(({ name, servers }) => ({
-    name,
-    servers: servers.map((server) => ({
+  return pools.map((pool) => ({
+    ...pool,
+    servers: pool.servers.map((server) => ({
       ...server,
       hosts: [...new Set([...server.hosts, ...server.hosts.flatMap(aliasesOf)])],
     })),
   }));
 };
 
-const withLiveStates = (pools: readonly Pool[], liveServers: readonly RuntimeServer[]): readonly Pool[] => {
+/** `lasting` has the servers with old connections, as "BACKEND/SERVER". */
+const withLiveStates = (
+  pools: readonly Pool[],
+  liveServers: readonly RuntimeServer[],
+  lasting: ReadonlySet<string>,
+): readonly Pool[] => {
   const states = new Map(
-    liveServers.map(({ backend, name, admin, isUp }) => [`${backend}/${name}`, { admin, isUp }]),
+    liveServers.map(({ backend, name, admin, isUp, disabledBy, isIdle, sessions }): [string, LiveServer] => {
+      const key = `${backend}/${name}`;
+      const openWork = lasting.has(key) ? 'lasting' : 'recent';
+      return [key, { admin, isUp, disabledBy, isIdle, ...(sessions > 0 && { openWork }) }];
+    }),
   );
-  return pools.map(({ name, servers }) => ({
-    name,
-    servers: servers.map((server) => ({ ...server, live: states.get(`${name}/${server.name}`) })),
+  return pools.map((pool) => ({
+    ...pool,
+    servers: pool.servers.map((server) => ({ ...server, live: states.get(`${pool.name}/${server.name}`) })),
   }));
 };
 
@@ -87,9 +103,12 @@ const withRuntime = async (
     hasOldWorker(shell, access.client),
   ]);
   const runtime = { atMs, ...access, ...(isOldWorkerRunning && { hasOldWorker: isOldWorkerRunning }) };
-  return liveServers === undefined
-    ? { pools, runtime: { atMs, problem: 'its runtime API does not answer' } }
-    : { pools: withLiveStates(pools, liveServers), runtime };
+  if (liveServers === undefined)
+    return { pools, runtime: { atMs, problem: 'its runtime API does not answer' } };
+  const lasting = liveServers.some(({ sessions }) => sessions > 0)
+    ? await serversWithLastingWork(shell, access.client, DRAIN_WAIT_MS)
+    : new Set<string>();
+  return { pools: withLiveStates(pools, liveServers, lasting), runtime };
 };
 
 /** Resolves with the pools in the unit's configuration; with undefined if that could not be read. Never rejects. */

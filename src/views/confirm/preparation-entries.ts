@@ -95,7 +95,11 @@ const drainEntries = (plans: readonly Plan[], detail: Detail): readonly Entry[] 
 const deliberateDrainEntries = ({ drains = [] }: Plan, detail: Detail): readonly Entry[] => [
   ...labelledEntries(
     'balancer',
-    drains.map(({ name }) => `${name} gets no new requests.`),
+    drains.map((drain) =>
+      drain.kind === 'haproxy' && drain.hasStickyClients
+        ? `${drain.name} gets no new clients, but keeps those with a sticky session.`
+        : `${drain.name} gets no new requests.`,
+    ),
     'plain',
   ),
   ...drains

@@ -147,5 +147,6 @@ export const paceEntries = (plan: RolloutPlan, detail: Detail): readonly Entry[]
   return [
     ...optionalEntry('timing', [batchText(plan), waitSentence].filter(Boolean).join(' ') || undefined),
     ...optionalEntry('canary', canaryText(plan, detail), plan.canaryMs === 0 ? 'flag' : undefined),
+    ...optionalEntry('canary', plan.finished && 'The rollout also stops if one of its finished steps fails.'),
   ];
 };

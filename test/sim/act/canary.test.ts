@@ -1,5 +1,7 @@
 /** Tests rolling restarts of a version that dies some time after its start, on the simulated demo cluster. */
 import { expect, it } from 'vitest';
+import { paletteKeys } from '../../helpers/keys.ts';
+import { ARE_HEALTHY } from '../../helpers/screen-text.ts';
 import { openSimulated, type Simulation, simulate } from '../harness/simulated.ts';
 import { confirmDialog, untilUnitState, withoutLayout } from './helpers.ts';
 
@@ -42,9 +44,64 @@ it('a step that dies after its success ends the rollout before the last old inst
   await untilUnitState(cluster, 'node02', 'plasmavmc', 'activating');
   await crashFirst();
   const { exitCode, stdout } = await rollout.ended();
-  expect(outcomes(cluster)).toEqual(['node01 succeeded', 'node02 succeeded']);
+  expect(outcomes(cluster)).toEqual(['node01 succeeded', 'node01 not-healthy', 'node02 succeeded']);
   expect(stdout).toMatch(/node01: it was healthy, but plasmavmc has .*; node03 was not touched$/u);
   expect(exitCode).toBe(1);
+  const listed = await cluster.start('audit').ended();
+  expect(listed.stdout).toMatch(/plasmavmc@node01.*not-healthy/u);
+  expect(listed.stdout).not.toMatch(/plasmavmc@node01.*succeeded/u);
+});
+
+it('a step whose checks fail during the last step loses its success, and the last step keeps its own', async () => {
+  const { cluster, rollout } = await startRollout('--canary', '0');
+  await untilUnitState(cluster, 'node03', 'plasmavmc', 'activating');
+  cluster.world.inject({ kind: 'slow', node: 'node01', service: 'plasmavmc', delayMs: 60_000 });
+  const { exitCode, stdout } = await rollout.ended();
+  const lastOutcomes = new Map(outcomes(cluster).map((text) => [text.split(' ')[0], text]));
+  expect([...lastOutcomes.values()]).toEqual(['node01 not-healthy', 'node02 succeeded', 'node03 succeeded']);
+  expect([exitCode, stdout]).toEqual([
+    1,
+    expect.stringMatching(/node01: it was healthy, but plasmavmc is .*$/u),
+  ]);
+});
+
+/** Interrupts a rollout during its second step, which leaves node03. */
+const interruptedRollout = async () => {
+  const started = await startRollout();
+  await untilUnitState(started.cluster, 'node02', 'plasmavmc', 'activating');
+  started.rollout.hangUp();
+  await started.rollout.ended();
+  return started;
+};
+
+const openContinuation = async (cluster: Simulation) => {
+  const screen = await cluster.open();
+  await screen.until(new RegExp(`${ARE_HEALTHY}.*Type :continue rollout`, 'su'));
+  await screen.press(...paletteKeys('continue rollout'));
+  return screen;
+};
+
+it('a continuation with one remaining instance watches the steps that were finished before', async () => {
+  const { cluster, crashFirst } = await interruptedRollout();
+  const screen = await openContinuation(cluster);
+  await screen.until('one of its finished steps');
+  await confirmDialog(screen);
+  await untilUnitState(cluster, 'node03', 'plasmavmc', 'activating');
+  await crashFirst();
+  await cluster.clock.until(
+    () => expect(cluster.audit().at(-1)).toMatchObject({ phase: 'rollout-end', outcome: 'stopped' }),
+    300_000,
+  );
+  const records = cluster.audit().filter(({ phase, node }) => phase === 'outcome' && node === 'node01');
+  expect(records).toMatchObject([{ outcome: 'succeeded' }, { id: records[0]?.id, retracted: true }]);
+});
+
+it('a continuation repeats a finished step as its canary if that process has crashed since', async () => {
+  const { cluster, crashFirst } = await interruptedRollout();
+  await crashFirst();
+  await cluster.clock.advance(120_000);
+  const screen = await openContinuation(cluster);
+  await screen.until(/plasmavmc on 2 nodes.*is a canary/su);
 });
 
 it('a rollout whose canary dies after a hang-up is not offered for continuation', async () => {

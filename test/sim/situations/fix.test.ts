@@ -79,7 +79,7 @@ const runFix = async ({ state, wait, run }: Incident, meanwhile = (): void => {}
     clock: { ...systemClock, now, monotonic: now, activeMs: now },
     audit: { write: async () => ({ ok: true }) },
     onRollout: (rollout) => progressTexts.push(rolloutText(rollout)),
-    runner: { objections: () => [], cancel: () => {}, execute },
+    runner: { objections: () => [], cancel: () => {}, retract: async (action) => action, execute },
   });
   return {
     confirmationText: plan.confirmationText,

@@ -7,6 +7,7 @@
 import { describe, expect, it } from 'vitest';
 import {
   awaitsRequests,
+  blamedRequestsText,
   hasOwnFailingRequests,
   nodesWithUnreadRequests,
   requestFailuresByService,
@@ -232,7 +233,9 @@ describe('after an action', () => {
   });
 
   it('request failures that ended before the action finished do not count as a worsening', () => {
-    expect(worsenedRequestsText(failing(0.5), new Map(), START_MS)).toBeUndefined();
+    const before = evaluateSiteWith([]);
+    const turn = { before, plan: planOn(before, 'restart', 'web@node02') };
+    expect(blamedRequestsText(turn, failing(0.5), START_MS)).toBeUndefined();
   });
 
   it('the result of an action waits for a newer traffic reading, and for suspected failures to be confirmed or to end', () => {

@@ -191,7 +191,7 @@ export const RARE_ACTION_KEYS = [
     title: 'undrain',
     help: 'Put a drained server back into its load balancer. Asks first, and needs the name if somebody else has drained it.',
     risk: true,
-    when: ({ cluster }) => undrainTargets(cluster).length > 0,
+    when: ({ cluster, topology }) => hasDrainableBalancer(topology) || undrainTargets(cluster).length > 0,
     ...commandWithTarget(undrainRequest, withPlanRequest),
   },
   {

@@ -12,7 +12,12 @@ import { drainServer, restoreServer, withdrawServer } from '../../../../src/act/
 import { systemClock } from '../../../../src/lib/clock.ts';
 import type { Drain } from '../../../../src/model/drain-schema.ts';
 import { shellOn } from '../../../../src/observe/collect/shell.ts';
-import { findClient, hasOldWorker, queryServers } from '../../../../src/observe/servers/haproxy-runtime.ts';
+import {
+  findClient,
+  hasOldWorker,
+  queryServers,
+  serversWithLastingWork,
+} from '../../../../src/observe/servers/haproxy-runtime.ts';
 import { createLocalConnection } from '../../../../src/observe/ssh/local-connection.ts';
 import { missingToolReason, toolPath } from '../../../helpers/tool.ts';
 import { waitFor } from '../../../helpers/wait-for.ts';
@@ -119,6 +124,45 @@ describe.skipIf(missingToolReason('haproxy'))('HAProxy', () => {
     expect(await drainServer(context, drain)).toEqual(untouched);
     expect(await restoreServer(context, drain, true)).toEqual(untouched);
     expect(await states()).toBe('disabled ready');
+  });
+
+  it.each([
+    ['state maint', ['maintenance']],
+    ['weight 0', ['weight']],
+    ['weight 0; set server web/a state maint', ['maintenance', 'weight']],
+  ] as const)('a server with %s is put back only if the plan ends that', async (setting, ends) => {
+    const { shell, client, context, drain, states } = await setUp();
+    const [server] = (await queryServers(shell, client, `set server web/a ${setting}`)) ?? [];
+    expect(server?.disabledBy).toEqual(ends);
+    expect(await restoreServer(context, drain, true)).toHaveProperty('note');
+    expect(await states()).toBe('disabled ready');
+    expect(await restoreServer(context, { ...drain, ends: [...ends] }, true)).toEqual({ isDrained: false });
+    expect(await states()).toBe('ready ready');
+  });
+
+  it('a weight of 0 in the configuration cannot be ended', async () => {
+    const { socket } = await startHaproxy('weight 0');
+    const servers = await queryServers(localNode().shell, ['socat', 'stdio', `unix-connect:${socket}`]);
+    expect(servers?.[0]).toMatchObject({ admin: 'disabled', disabledBy: undefined });
+  });
+
+  it('a request that outlasts the wait is a problem, unless the plan has announced it', async () => {
+    const { front, openResponses, shell, client, context, drain, states } = await setUp();
+    const response = once(get({ socketPath: front, agent: false }), 'response');
+    await waitFor(() => expect(openResponses).toHaveLength(1));
+    expect((await queryServers(shell, client))?.map(({ isIdle }) => isIdle)).toEqual([undefined, true]);
+    expect(await serversWithLastingWork(shell, client, 30_000)).toEqual(new Set());
+    await waitFor(async () => expect(await serversWithLastingWork(shell, client, 1000)).toContain('web/a'));
+    const hurried = { ...context, clock: { ...systemClock, activeMs: () => 100 * systemClock.activeMs() } };
+    const text = '1 open request did not end within 30 s';
+    expect(await drainServer(hurried, drain)).toEqual({ isDrained: true, problem: text, hasOpenWork: true });
+    await states('set server web/a state ready');
+    expect(await drainServer(hurried, { ...drain, hasLastingWork: true })).toEqual({
+      isDrained: true,
+      note: text,
+    });
+    openResponses[0]?.end();
+    (await response)[0].resume();
   });
 
   it('a server in its slow start counts as a peer, and is drained and put back', async () => {

@@ -52,6 +52,26 @@ it('a release whose pages fail while its health check passes leaves the balancer
   await lab('use');
 });
 
+it('a canary whose pages fail during the second step is drained again, and the working node is not blamed', async () => {
+  await allowDraining();
+  await sh(
+    'node01',
+    `echo "if (file_exists('/run/exhausted') && \\$_SERVER['REQUEST_URI'] != '/health') throw new Exception('exhausted');" >>/srv/www/current/lib.php`,
+  );
+  const operator = operatorWithoutConfig();
+  const releaseStart = await holdStart('node02', PHP);
+  const rollout = operator.run('restart', PHP, '--rolling', '--canary', '0', '--confirm', PHP);
+  await expect.poll(() => serverStatus('node02'), { timeout: 120_000 }).toMatch(/DRAIN|DOWN/u);
+  await sh('node01', 'touch /run/exhausted');
+  await releaseStart();
+  const { exitCode, stdout } = await rollout;
+  expect(stdout).toMatch(/node01: it was healthy, but .*drained again: web\/node01 in haproxy on node01$/u);
+  const lastOutcomeOn = (name: string) => operator.audit().findLast(({ node }) => node === name)?.outcome;
+  expect([exitCode, ...WEB_NODES.map(lastOutcomeOn)]).toEqual([1, 'not-healthy', 'succeeded']);
+  expect([await serverStatus('node01'), await serverStatus('node02')]).toEqual(['DRAIN', 'UP']);
+  await lab('use');
+});
+
 it('a rollout behind the defaults of nginx never leaves it without a live upstream', async () => {
   const unit = `[Service]\\nRestart=on-failure\\nExecStartPre=sleep 2\\nExecStart=python3 -m http.server -d /usr/share 8100\\n[Install]\\nWantedBy=multi-user.target`;
   for (const node of WEB_NODES)

@@ -52,6 +52,18 @@ it('lists the remaining targets of an interrupted rollout, including one whose s
   );
 });
 
+it('does not offer a rollout in which a step has lost its success, even if its console was killed', () => {
+  const step = { target: 'iam@node02', rollout: 'rollout' };
+  const lines = [
+    beginLine(),
+    auditLine('step', 'intent', step),
+    auditLine('step', 'outcome', { ...step, outcome: 'succeeded' }),
+  ];
+  expect(findInterrupted(lines)?.finishedSteps).toMatchObject([{ id: 'step' }]);
+  const retraction = auditLine('step', 'outcome', { ...step, outcome: 'not-healthy', retracted: true });
+  expect(findInterrupted([...lines, retraction])).toBeUndefined();
+});
+
 it('distinguishes a console that was closed from an operator who ended the rollout', () => {
   const endLine = (fields: object): string =>
     auditLine('rollout', 'rollout-end', { outcome: 'stopped', ...fields });

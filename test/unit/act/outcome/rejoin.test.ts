@@ -5,12 +5,13 @@ import { succeeded } from '../../../../src/act/outcome/goal.ts';
 import { readPeersBefore, rejoinVerifier } from '../../../../src/act/outcome/rejoin.ts';
 import { runVerifier } from '../../../../src/act/outcome/verifier.ts';
 import type { RunnerOptions } from '../../../../src/act/run/runner-options.ts';
+import type { Verb } from '../../../../src/model/action.ts';
 import type { Cluster } from '../../../../src/model/cluster.ts';
 import { countPeers } from '../../../../src/observe/sockets/peer-counts.ts';
 import { fakeTimersClock, verificationOf } from '../../../helpers/verification.ts';
 import { configuredServers, loggedServers, poolServer } from '../plan/balancer-facts.ts';
 import { reportingRoles, WITH_ROLES } from '../plan/situations.ts';
-import { planOn, smallCluster } from '../plan/small-cluster.ts';
+import { planOn, STOPPED, smallCluster } from '../plan/small-cluster.ts';
 
 /** A connection between two nodes. The unit at its first end is app.service by default. */
 type Link = readonly [from: string, to: string, unit?: string];
@@ -30,7 +31,7 @@ const connectionsOn = (node: string, links: readonly Link[]) =>
 type World = { links: readonly Link[]; cluster: Cluster; failedReadings: number };
 
 /** Begins in the state `before`, and verifies in the state `after`. `advance` changes the state and lets time pass. */
-const restart = async (before: Partial<World>, after: Partial<World>) => {
+const restart = async (before: Partial<World>, after: Partial<World>, verb: Verb = 'restart') => {
   vi.useFakeTimers();
   const abort = new AbortController();
   onTestFinished(() => {
@@ -53,7 +54,7 @@ const restart = async (before: Partial<World>, after: Partial<World>) => {
     peerCounts = new Map(readNodes.map((node) => [node, countsOn(node)]));
   };
   const reports: string[] = [];
-  const begun = verificationOf({ cluster, readPeers }, planOn(world.cluster, 'restart'), {
+  const begun = verificationOf({ cluster, readPeers }, planOn(world.cluster, verb), {
     signal: abort.signal,
     onProgress: (text) => reports.push(text),
   });
@@ -141,6 +142,33 @@ it('waits until nginx has stopped leaving the server out, which it does not repo
   expect(await advance(10_500)).toContain('fail_timeout');
   expect(await advance(1000)).toBe('succeeded');
 });
+
+const balanced = (isRunning: boolean, server: Parameters<typeof poolServer>[1], isRejected = false) => ({
+  cluster: smallCluster({
+    services: { app: { ports: [{ port: 80, name: 'open' }] }, haproxy: {} },
+    units: isRunning ? {} : { 'app@node01': STOPPED },
+    observations: [
+      configuredServers('node02', [poolServer('node01', server)]),
+      loggedServers('node02', isRejected ? { node01: 'down' } : {}),
+    ],
+  }),
+});
+
+it('a start waits for the fail_timeout of nginx', async () => {
+  const server = { failTimeoutMs: 10_000 };
+  const advance = await restart(balanced(false, server), balanced(true, server), 'start');
+  expect(await advance(10_500)).toContain('fail_timeout');
+  expect(await advance(1000)).toBe('succeeded');
+});
+
+it.each(['start', 'restart'] as const)(
+  'a %s of a stopped instance waits until HAProxy uses it',
+  async (verb) => {
+    const advance = await restart(balanced(false, {}, true), balanced(true, {}, true), verb);
+    expect(await advance(30_000)).toContain('does not use node01 yet');
+    expect(await advance(1000, balanced(true, {}))).toBe('succeeded');
+  },
+);
 
 it.each([
   ['a primary without elections waits for its replica', {}, '0 of its 1 peer connection'],

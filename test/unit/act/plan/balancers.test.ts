@@ -31,18 +31,12 @@ describe('the balancers that are read before a change', () => {
     ...balancerNodesFor(cluster, [{ kind, node, unit: `${service}.service`, origin: 'named' }]),
   ];
 
-  it.each(['restart', 'stop', 'reload', 'drain'] as const)('are the running ones for a %s', (kind) => {
-    expect(nodesFor(site(), kind, 'php-fpm')).toEqual(['node01']);
-  });
-
-  it('are none for a start, unless a server on that node was left drained', () => {
-    const target = { kind: 'instance', service: 'nginx', node: 'node02' } as const;
-    const response = [{ name: 'web/web-node02 in haproxy on node01', target, sinceMs: START_MS }];
-    const drained = site({ observations: [{ kind: 'leftDrained', node: 'node02', response }] });
-    expect(nodesFor(site(), 'start', 'nginx')).toEqual([]);
-    expect(nodesFor(drained, 'start', 'php-fpm')).toEqual(['node01']);
-    expect(nodesFor(drained, 'start', 'nginx', 'node01')).toEqual([]);
-  });
+  it.each(['start', 'restart', 'stop', 'reload', 'drain'] as const)(
+    'are the running ones for a %s',
+    (kind) => {
+      expect(nodesFor(site(), kind, 'php-fpm')).toEqual(['node01']);
+    },
+  );
 
   it('are none for the only instance of a service, unless that is HAProxy itself', () => {
     const cluster = site({ nodes: 1 });

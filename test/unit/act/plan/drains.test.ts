@@ -90,13 +90,13 @@ describe('with the runtime API of HAProxy', () => {
     expect(planOn(site(servers(DRAINED, READY)), 'restart', 'nginx@node01').drains).toBeUndefined();
   });
 
-  it('an undrain is refused for a server that is in service, or in maintenance', () => {
+  it('an undrain is refused for a server that is in service, or that the runtime API cannot enable', () => {
     const refusalsWith = (live: LiveServer) =>
       planOn(site(servers(live, READY)), 'undrain', 'php-fpm@node01').refusals;
     const refusal = 'no load balancer is known to have php-fpm on node01 drained';
     expect([refusalsWith(READY), refusalsWith({ admin: 'disabled', isUp: true })]).toEqual([
       [refusal],
-      [refusal],
+      [expect.stringContaining('is disabled by its configuration')],
     ]);
   });
 

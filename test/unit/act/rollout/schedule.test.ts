@@ -72,6 +72,7 @@ const startRollout = async (
     runner: {
       objections: ({ target }) => (targetName(target) === refused ? ['refused'] : []),
       cancel: (id) => void cancelled.push(id),
+      retract: async (action) => action,
       execute: (step, request) => {
         if (request?.uncheckedNodes) uncheckedSteps.push(targetName(step.target));
         return new Promise((resolve) =>

@@ -128,6 +128,7 @@ export const simulateRollouts = ({
     runner: {
       objections: () => objections,
       cancel: () => {},
+      retract: async (action) => action,
       execute: async (plan, request) => {
         const { node } = plan.target;
         onRestart(node, request);
