@@ -5,7 +5,6 @@
 
 import { type InterruptedRollout, serviceOfRemainingTargets } from '../act/audit/interrupted.ts';
 import { type AuditEntry, recordedTarget } from '../act/audit/records.ts';
-import { endOfRunText } from '../act/outcome/last-look.ts';
 import { CANARY_CHOICES_MS } from '../act/plan/canary.ts';
 import { isOffered } from '../act/plan/eligibility.ts';
 import { rolloutName } from '../act/plan/rollout-text.ts';
@@ -20,7 +19,7 @@ import type { FinishedStep, Rollout, RolloutRequest } from '../model/rollout.ts'
 import { plural } from '../model/text/phrases.ts';
 import { serviceByName, stepByName } from '../model/topology/graph.ts';
 import { serviceAt } from '../model/topology/shared-unit-names.ts';
-import { isInactive, unitIn } from '../model/unit-state.ts';
+import { isInactive, isUp, unitIn } from '../model/unit-state.ts';
 import { localRunningRollouts } from './actions.ts';
 import { type StateChange, withEffect, withUi } from './outcome.ts';
 import { markedTargets, resolveTarget } from './resolve-target.ts';
@@ -73,10 +72,11 @@ export const unacknowledgedInterruption = ({ interrupted, ui }: AppState): Inter
 /** Whether a process of the step has failed or been replaced since, so that it proves nothing about the new version. */
 const hasEndedSince = (cluster: Cluster, { node, target, end }: AuditEntry): boolean =>
   target !== node &&
-  [...(end?.runs ?? [])].some(([unit, invocation]) => {
-    const service = serviceAt(cluster, node, unit);
-    if (!service || service.job || isInactive(unitOn(cluster, node, unit))) return false;
-    return endOfRunText(cluster, { node, unit, invocation }) !== undefined;
+  [...(end?.runs ?? [])].some(([name, invocation]) => {
+    const service = serviceAt(cluster, node, name);
+    const unit = unitOn(cluster, node, name);
+    if (!service || service.job || !unit || isInactive(unit)) return false;
+    return !isUp(unit) || unit.invocation !== invocation;
   });
 
 /**

@@ -55,7 +55,7 @@ const runsOf = (cluster: Cluster, plan: Plan, sinceMs: number): readonly Run[] =
 };
 
 /** Says how the run has ended, as in "nginx has failed, exit 1"; undefined while it is not known to have. Pure. */
-export const endOfRunText = ({ facts }: Cluster, run: Run): string | undefined => {
+const endOfRunText = ({ facts }: Cluster, run: Run): string | undefined => {
   const unit = readableUnitIn(facts.units.get(run.node), run.unit);
   if (unit === undefined || awaitsActivation(unit)) return undefined;
   const name = unitLabel(run.unit);

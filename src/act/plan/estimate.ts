@@ -9,6 +9,7 @@ import { unitOn } from '../../model/lookup.ts';
 import { stabilityPeriodMs } from '../../model/topology/check-schedule.ts';
 import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
 import { isUp } from '../../model/unit-state.ts';
+import { longestExclusion } from './balancers.ts';
 import { touchedUnits } from './conflicts.ts';
 
 /** The readings before the command, and the first poll after it. */
@@ -50,5 +51,7 @@ export const estimateMs = (cluster: Cluster, plan: EstimateInput): number => {
     instances.some(({ unit }) => isUp(unit)) &&
     instanceTraffic(cluster).some(({ perSecond }) => perSecond > 0);
   const stableMs = stabilityPeriodMs(cluster.topology, cluster.options, services);
-  return CHECKS_MS + startMs + stableMs + (awaitsAccessLogs ? INTERVAL_MS : 0);
+  // nginx's exclusion of a server runs out while the unit proves that it stays healthy.
+  const exclusionMs = verbs[verb].needsHealth ? (longestExclusion(cluster, instances)?.ms ?? 0) : 0;
+  return CHECKS_MS + startMs + Math.max(stableMs, exclusionMs) + (awaitsAccessLogs ? INTERVAL_MS : 0);
 };

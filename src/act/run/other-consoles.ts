@@ -19,7 +19,7 @@ import {
 } from '../audit/records.ts';
 import { readRecentAudit } from '../audit-file/read.ts';
 import { LEASE_MS } from './lease-notes.ts';
-import { createLeases, type LeaseOptions } from './leases.ts';
+import { createLeases, type Lease, type LeaseOptions } from './leases.ts';
 
 /** How often the list is refreshed while it is not empty, so that an action that has ended blocks nothing. */
 const REFRESH_EVERY_MS = 3000;
@@ -112,10 +112,15 @@ export const watchOtherConsoles = (
     open,
     readAudit,
     refresh,
-    take: async (...args: Parameters<typeof leases.take>) => {
+    take: async (...args: Parameters<typeof leases.take>): Promise<Lease | undefined> => {
       const lease = await leases.take(...args);
       scheduleRefresh();
-      return lease;
+      const end = async (isUnfinished: boolean): Promise<void> => {
+        // A note that stays must not count against this console if the audit log has the action's result.
+        if (isUnfinished) await readAudit();
+        await lease?.end(isUnfinished);
+      };
+      return lease && { end };
     },
     close: () => {
       isClosed = true;

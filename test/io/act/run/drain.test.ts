@@ -4,10 +4,12 @@ import { mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
+import { watchOtherConsoles } from '../../../../src/act/run/other-consoles.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import type { Verb } from '../../../../src/model/action.ts';
 import type { Observation } from '../../../../src/model/observation.ts';
 import { createLocalConnection } from '../../../../src/observe/ssh/local-connection.ts';
+import type { SshConnection } from '../../../../src/observe/ssh/types.ts';
 import { createRunnerFixture } from '../../../helpers/runner-fixture.ts';
 import { planOn, smallWorld } from '../../../unit/act/plan/small-cluster.ts';
 import { afterPolls, evaluateWorld, START_MS, withSnapshot } from '../../../unit/diagnose/world.ts';
@@ -27,9 +29,22 @@ const RECORDED_DRAIN = {
   ],
 } as const satisfies Observation;
 
-const setUp = async (observations: readonly Observation[] = []) => {
-  const balancer = mkdtempSync(join(tmpdir(), 'pt-balancer-'));
-  onTestFinished(() => rmSync(balancer, { recursive: true }));
+const temporaryFolder = (): string => {
+  const folder = mkdtempSync(join(tmpdir(), 'pt-balancer-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  return folder;
+};
+
+/** What the consoles on several hosts share: the balancer, and the folder that stands for /dev/shm of the nodes. */
+type Site = { readonly balancer: string; readonly notes: string };
+
+const newSite = (): Site => ({ balancer: temporaryFolder(), notes: temporaryFolder() });
+
+const setUp = async (
+  observations: readonly Observation[] = [],
+  { balancer, notes } = newSite(),
+  host = 'jump1',
+) => {
   const file = join(balancer, '{node}');
   const drain = { run: ['sh', '-c', '[ ! -e "$0" ] || exit 3; touch "$0"', file], undo: ['rm', file] };
   const app = { checks: [{ id: 'port', kind: 'tcp', port: 80 }], interchangeable: true, drain };
@@ -41,9 +56,31 @@ const setUp = async (observations: readonly Observation[] = []) => {
   };
   const connection = createLocalConnection('node01', 4, systemClock);
   onTestFinished(() => connection.close());
+  const noteConnection: SshConnection = {
+    ...connection,
+    run: (command, options) =>
+      connection.run(
+        [...command].map((word) => word.replaceAll('/dev/shm', notes)),
+        options,
+      ),
+  };
+  const auditFile = join(temporaryFolder(), 'audit.jsonl');
+  const otherConsoles = watchOtherConsoles({
+    topology: cluster.topology,
+    inventory: cluster.inventory,
+    self: { host, pid: 1 },
+    user: 'tester',
+    auditFile,
+    cluster: () => cluster,
+    connection: (node) => (node === 'node01' ? noteConnection : undefined),
+    clock: systemClock,
+  });
+  onTestFinished(otherConsoles.close);
   const { runner, auditRecords } = await createRunnerFixture(
     { connection: () => connection },
     {
+      otherConsoles,
+      auditFile,
       topology: cluster.topology,
       inventory: cluster.inventory,
       cluster: () => cluster,
@@ -56,17 +93,32 @@ const setUp = async (observations: readonly Observation[] = []) => {
     expect(record).toHaveProperty('outcome');
     return record;
   };
-  return { balancer, recordedOutcome, run: (verb: Verb) => runner.execute(planOn(cluster, verb)) };
+  const run = (verb: Verb, target?: string) => runner.execute(planOn(cluster, verb, target));
+  return { balancer, recordedOutcome, run, otherConsoles };
 };
 
+it.each(['at the same moment', 'one just after the other'])(
+  'two consoles on different hosts cannot drain the last two servers %s',
+  async (timing) => {
+    const site = newSite();
+    const [first, second] = [await setUp([], site, 'jump1'), await setUp([], site, 'jump2')];
+    const firstDrain = first.run('drain');
+    if (timing !== 'at the same moment') await firstDrain;
+    const actions = await Promise.all([firstDrain, second.run('drain', 'app@node02')]);
+    expect(actions.map(({ outcome }) => outcome).toSorted()).toEqual(['refused', 'unverified']);
+    expect(readdirSync(site.balancer)).toHaveLength(1);
+  },
+);
+
 it('a drain runs its command, leaves the server out, and records that in the audit log', async () => {
-  const { balancer, recordedOutcome, run } = await setUp();
+  const { balancer, recordedOutcome, run, otherConsoles } = await setUp();
   expect(await run('drain')).toMatchObject({
     outcome: 'unverified',
     message: `the drain command has run, but its balancer cannot be asked; drained: ${SERVER}`,
   });
   expect(readdirSync(balancer)).toEqual(['node01']);
   expect(recordedOutcome()).toMatchObject({ leftDrained: [SERVER] });
+  expect(otherConsoles.open()).toEqual([]);
 });
 
 it('a drain is refused, and claims nothing, if somebody takes the server out after the confirmation', async () => {

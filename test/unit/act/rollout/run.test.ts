@@ -113,16 +113,28 @@ describe('a rolling restart', () => {
     expect(reportedStates(flapping)).toContain('gate');
   });
 
-  it('a rolling restart stops when the health gate does not open in time', async () => {
+  /** Restarts three members, of which `node` fails for good just after the first step, which is that of node02. */
+  const withFailureAtGate = async (node: string) => {
     let polls = 0;
     const cluster = simulateRollouts({
       nodes: 3,
       onPoll: ({ restarted, down }) => {
         polls += restarted.length;
-        if (polls === 4) down.add('node02');
+        if (polls === 4) down.add(node);
       },
     });
-    const result = await cluster.rollouts.execute(cluster.plan());
+    return { cluster, result: await cluster.rollouts.execute(cluster.plan()) };
+  };
+
+  it('a restarted member that keeps the health gate closed loses its success', async () => {
+    const { cluster, result } = await withFailureAtGate('node02');
+    expect(result.message).toMatch(/^node02: it was healthy, but chainfire is down/u);
+    expect([result.state, result.steps[0]?.action?.outcome]).toEqual(['stopped', 'not-healthy']);
+    expect(cluster.restarted).toEqual(['node02']);
+  });
+
+  it('a rolling restart stops when the health gate does not open in time', async () => {
+    const { cluster, result } = await withFailureAtGate('node03');
     expect(result.state).toBe('stopped');
     expect(result.message).toContain(cluster.reports.findLast(({ state }) => state === 'gate')?.message);
     expect(cluster.restarted).toEqual(['node02']);
