@@ -91,6 +91,8 @@ const isPortUnknown = (
   if (sockets === undefined || service.respondingNodes?.includes(node)) return false;
   if (!units.some((unit) => unit.unit === service.unit.unit && isRunning(unit))) return false;
   if (sockets.listeners !== undefined) return portOverrides(service, node, checks) === undefined;
+  // A group that lacked this member would seem to need fewer votes than it does.
+  if (service.software?.quorum !== undefined) return false;
   // The owners of the sockets are unknown, so each checked TCP port must at least be open.
   return checksUsedOn(checks, service, node).some(
     ({ kind, port }) => kind !== 'dns' && kind !== 'command' && !sockets.open.has(port),

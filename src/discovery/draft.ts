@@ -27,7 +27,7 @@ import type { ServiceNamesById } from './service-names.ts';
 import { assignServiceNames, extendServiceNames } from './service-names.ts';
 import { type DraftStep, stepsIn, withRelationsOf } from './steps.ts';
 import type { UnitTraffic } from './unit-traffic.ts';
-import { unitTrafficOf } from './unit-traffic.ts';
+import { unitTrafficOf, unwatchedPeersOf } from './unit-traffic.ts';
 
 export type DraftService = {
   /** The unit's name, or a name for the group if the members of the unit belong to several groups. */
@@ -58,6 +58,8 @@ export type DraftService = {
   readonly mayCall?: readonly string[];
   /** The ports on which its members are connected to each other. */
   readonly peerPorts: readonly number[];
+  /** The addresses of hosts that are not watched, and seem to be members because they use those ports. */
+  readonly unwatchedPeers?: readonly string[];
   /** The service runs on several nodes, but its members are not connected to each other: each works for itself. */
   readonly hasUnconnectedMembers: boolean;
 };
@@ -93,7 +95,7 @@ const gapsOf = (nodes: readonly NodeFindings[]): readonly string[] => {
     ...gap(
       'ports and needs',
       ({ sockets }) => sockets !== undefined && sockets.listeners === undefined,
-      'ss there cannot show which unit listens (iproute2 before 5.9, or no control groups)',
+      'ss there cannot show which unit listens (it needs iproute2 5.9 and cgroup v2)',
     ),
     ...gap(
       'ports and needs',
@@ -177,6 +179,25 @@ type DraftContext = {
   readonly labelOf: (id: string) => string | undefined;
 };
 
+const defaultPortsOf = (unit: FoundUnit): readonly number[] =>
+  softwareOfUnit(unit)?.checks.flatMap(({ kind, port }) => (kind === 'dns' ? [] : port)) ?? [];
+
+/**
+ * Returns the TCP ports on which a unit listens. Where ss names no owners, these are the open default ports of its
+ * software, unless another running program has the same default.
+ */
+const tcpPortsOf = (unit: FoundUnit, { units, sockets }: NodeFindings): readonly number[] => {
+  if (sockets === undefined || sockets.listeners !== undefined)
+    return tcpListenersOf(unit.unit, sockets).map(({ port }) => port);
+  // A finished one-shot unit, such as Debian's postgresql.service, only starts other units.
+  const servers = units.filter((one) => isRunning(one) && one.type !== 'oneshot');
+  const { own = [], other = [] } = Object.groupBy(servers, (one) =>
+    one.unit === unit.unit ? 'own' : 'other',
+  );
+  const otherPorts = other.flatMap(defaultPortsOf);
+  return own.flatMap(defaultPortsOf).filter((port) => sockets.open.has(port) && !otherPorts.includes(port));
+};
+
 /** Returns the nodes that are members of the service, each with its TCP ports there. */
 const portsByNode = (unit: FoundUnit, nodes: readonly NodeFindings[]): DraftService['ports'] => {
   // A daemon that still runs on other nodes is a member here too, even if it has exited successfully.
@@ -186,10 +207,7 @@ const portsByNode = (unit: FoundUnit, nodes: readonly NodeFindings[]): DraftServ
     units.some((copy) => copy.unit === unit.unit && isMember(copy)),
   );
   return new Map(
-    members.map(({ node, sockets }) => {
-      const ports = new Set(tcpListenersOf(unit.unit, sockets).map(({ port }) => port));
-      return [node, [...ports].toSorted((a, b) => a - b)];
-    }),
+    members.map((member) => [member.node, [...new Set(tcpPortsOf(unit, member))].toSorted((a, b) => a - b)]),
   );
 };
 
@@ -217,6 +235,8 @@ const draftService = (unit: FoundUnit, context: DraftContext): DraftService => {
   const reportedGroups = groups.get(id);
   const isEachStandalone = reportedGroups !== undefined && !hasGroups(reportedGroups);
   const isGroupUnknown = group === undefined && reportedGroups !== undefined && !isEachStandalone;
+  const peerPorts = traffic.peerPorts.get(id);
+  const unwatchedPeers = peerPorts ? unwatchedPeersOf(unit, nodes, peerPorts) : [];
   return {
     id,
     name: names.get(id) ?? id,
@@ -231,7 +251,8 @@ const draftService = (unit: FoundUnit, context: DraftContext): DraftService => {
     needs: known?.isMonitor ? new Map() : observedDependencies(id, context),
     sameNodeNeeds: calleeNames(traffic.needs.get(id)?.keys() ?? [], (pair) => !traffic.remote.has(pair)),
     mayCall: calleeNames(traffic.guessed.size > 0 ? names.keys() : [], (pair) => traffic.guessed.has(pair)),
-    peerPorts: [...(traffic.peerPorts.get(id) ?? [])].toSorted((a, b) => a - b),
+    peerPorts: [...(peerPorts ?? [])].toSorted((a, b) => a - b),
+    ...(unwatchedPeers.length > 0 && { unwatchedPeers }),
     hasUnconnectedMembers: areInstancesUnconnected(id, nodes, traffic),
   };
 };

@@ -156,6 +156,33 @@ const addClosedConnections = (
   }
 };
 
+/**
+ * Returns the hosts that are not watched, and with which the unit talks on one of its `peerPorts`. An incoming
+ * connection counts only on a port that its software does not use for clients.
+ */
+export const unwatchedPeersOf = (
+  unit: FoundUnit,
+  nodes: readonly NodeFindings[],
+  peerPorts: ReadonlySet<number>,
+): readonly string[] => {
+  const watchedHosts = new Set(
+    nodes.flatMap(({ address, sockets }) => [
+      address,
+      ...(sockets?.addresses ?? []),
+      ...(sockets?.formerAddresses ?? []),
+    ]),
+  );
+  const clientPorts = new Set(softwareOfUnit(unit)?.checks.map(({ port }) => port));
+  const memberPorts = peerPorts.difference(clientPorts);
+  const hosts = nodes
+    .flatMap(({ sockets }) => sockets?.connections ?? [])
+    .filter((connection) => connection.unit === unit.unit)
+    .filter(({ local, peer }) => peerPorts.has(peer.port) || memberPorts.has(local.port))
+    .map(({ peer }) => peer.host)
+    .filter((host) => !isLoopback(host) && !watchedHosts.has(host));
+  return [...new Set(hosts)].toSorted();
+};
+
 export const unitTrafficOf = (nodes: readonly NodeFindings[]): UnitTraffic => {
   const addresses = createAddressIndex(nodes);
   const traffic: UnitTraffic = {

@@ -18,6 +18,8 @@ const unitSchema = z.object({
   listensOnNetwork: z.boolean(),
   /** It listens on a TCP port at a loopback address. */
   listensLocally: z.literal(true).optional(),
+  /** The node's TCP ports have no known owners, as with cgroup v1, so the unit may listen on any of them. */
+  mayListen: z.literal(true).optional(),
   /** The paths of the listening Unix sockets that are named after it. */
   sockets: z.array(z.string()),
   /** Its commands and its `Environment=`; absent for a unit that is not compared with its peers by these. */

@@ -140,8 +140,8 @@ const mayHaveClients = ({ cluster, service, instance }: Takeover): boolean =>
   portsOf(service).length > 0 ||
   cluster.topology.isProbingPorts === true ||
   (cluster.facts.unitContents.get(instance.node)?.units ?? []).some(
-    ({ unit, listensOnNetwork, listensLocally, sockets }) =>
-      hasUnit(service, unit) && (listensOnNetwork || listensLocally || sockets.length > 0),
+    ({ unit, listensOnNetwork, listensLocally, mayListen, sockets }) =>
+      hasUnit(service, unit) && (listensOnNetwork || listensLocally || mayListen || sockets.length > 0),
   );
 
 /** Decides whether `peer`, whose health `remains` describes, does the same work as the instance. */

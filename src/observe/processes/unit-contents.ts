@@ -47,6 +47,7 @@ export const contentsOf = (
   const processes = Map.groupBy(nodeProcesses, ({ unit }) => unit);
   const sockets = Map.groupBy(socketPathsOf(nodeListeners), (path) => soleOwner(path, names));
   const listeners = Map.groupBy(nodeListeners.tcp, ({ unit }) => serviceOfSocket(unit));
+  const areOwnersUnknown = listeners.size === 1 && listeners.has(undefined);
   return runningUnits.map((facts) => {
     const { unit, invocation, mainPid } = facts;
     const id = cgroupUnitOf(facts);
@@ -58,6 +59,7 @@ export const contentsOf = (
       detached: distinctNames(detachedProcesses(unitProcesses, mainPid)),
       listensOnNetwork: (listeners.get(id) ?? []).some((socket) => !isLoopback(socket)),
       ...(listeners.get(id)?.some(isLoopback) && { listensLocally: true }),
+      ...(areOwnersUnknown && { mayListen: true }),
       sockets: sockets.get(unit) ?? [],
     };
   });

@@ -44,6 +44,11 @@ it('finds the programs and sockets of each unit', () => {
   ]);
 });
 
+it('says that any unit may listen if ss names no owner of a port', () => {
+  const mayListenIn = (output: string) => parse({ containerd: 51 }, output)[0]?.mayListen;
+  expect([OUTPUT, OUTPUT.replaceAll(/ cgroup:\S+/gu, '')].map(mayListenIn)).toEqual([undefined, true]);
+});
+
 it('ignores a detached process that has only just started', () => {
   expect(parse({ 'php8.2-fpm': 46 }, OUTPUT.replace(' 12 php8.2', ' 4 php8.2'))).toMatchObject([
     { detached: [] },
