@@ -74,11 +74,17 @@ const recentServices = (memory: Memory | undefined, nowMs: number): ReadonlyMap<
 
 /** The check only connects or requests a page, or known software has the same one. No command comes from the memory. */
 const isHarmless = (check: CheckDefinition, { software }: DraftService): boolean => {
-  const withoutAddress = (other: CheckDefinition) => ({ ...other, port: 0, host: '' });
+  const linesOf = (one: CheckDefinition): readonly string[] => ('send' in one ? [one.send ?? []].flat() : []);
+  // An earlier release may have sent fewer lines, or read other fields. Only a login to MariaDB or MySQL sends their names.
+  const requestOf = (one: CheckDefinition) => ({
+    ...one,
+    port: 0,
+    host: '',
+    send: linesOf(one).slice(0, linesOf(check).length),
+    ...(one.kind !== 'mariadb' && one.kind !== 'mysql' && { fields: [] }),
+  });
   if (['tcp', 'http', 'https'].includes(check.kind)) return true;
-  return (software?.checks ?? []).some((other) =>
-    isDeepStrictEqual(withoutAddress(other), withoutAddress(check)),
-  );
+  return (software?.checks ?? []).some((other) => isDeepStrictEqual(requestOf(other), requestOf(check)));
 };
 
 /**

@@ -123,6 +123,18 @@ it('ignores a check with a custom payload that was injected into the state file'
   expect(service('etcd')?.checks).toEqual([]);
 });
 
+it('keeps the check of an earlier release, which sent fewer lines and read fewer fields', () => {
+  const { run, file } = afterHealthyRun();
+  const earlierCheck = '"kind":"line","send":["PING","INFO"],"fields":[{"name":"role","role":"info"}]';
+  const text = readFileSync(file, 'utf8').replaceAll(
+    '"id":"port","kind":"tcp"',
+    `"id":"state",${earlierCheck}`,
+  );
+  writeFileSync(file, text);
+  const { service } = run(discover(withUnitStopped('redis-server@cart.service')));
+  expect(service('redis-server')?.checks).toMatchObject([{ send: ['PING', 'INFO'] }]);
+});
+
 it.each(['{"version":1,"serv', '{"version":0}'])('ignores and replaces the invalid state file %s', (text) => {
   const { run, file } = afterHealthyRun();
   writeFileSync(file, text);
