@@ -9,6 +9,9 @@ checks:
   - { id: cluster, kind: http, port: 9000, path: /minio/health/cluster }
 # Writes need more than half of the disks, and more with a low parity.
 quorum: {}
+beforeStop:
+  path: /minio/health/cluster?maintenance=true
+  message: too few drives may remain for writes
 impact:
   - severity: lost
     text: Programs cannot write their files, and reads may fail

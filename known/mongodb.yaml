@@ -16,6 +16,8 @@ checks:
       - { name: primary, role: member-role, roles: { none: candidate } }
       - { name: isWritablePrimary, role: member-role, roles: { true: leader, false: follower } }
       - { name: voters, role: cluster-size }
+      # An arbiter votes, but has no data.
+      - { name: arbiterOnly, role: no-takeover, equals: 'true' }
 # Without a majority no member is the primary, and all are read-only.
 quorum: {}
 # With the write concern w: 1, the primary alone acknowledges a write.

@@ -19,8 +19,25 @@ checks:
         causedByPeer: true
         remedy: find out why (GET /_cluster/allocation/explain)
       - { name: discovered_cluster_manager, role: fault, equals: 'false', message: has no cluster manager }
-# A node whose peers have fallen silent stays green for a while. Its answer does not say whether it may vote.
+  - id: roles
+    kind: http
+    port: 9200
+    path: /_nodes/_local/_none?filter_path=_nodes.successful,nodes.*.roles
+    matches: '"roles"'
+    fields:
+      # Only a node that may become the cluster manager votes. For any other, this path finds the count of 1.
+      - name: "$._nodes[?!$.nodes.*.roles[?@ == 'cluster_manager' || @ == 'master']]"
+        role: member-role
+        roles: { 1: non-voter }
+# A node whose peers have fallen silent stays green for a while.
 quorum: {}
+beforeStop:
+  path: /_cluster/health?local=true
+  fields:
+    - { name: status, role: status, equals: green }
+    # No index has a replica.
+    - { name: active_primary_shards, role: fault, atLeast: active_shards, unless: { active_shards: '0' } }
+  message: some of its data may have no second copy
 impact:
   - severity: lost
     text: Nothing can be indexed, and searches may fail

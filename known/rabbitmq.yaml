@@ -21,11 +21,11 @@ checks:
         message: takes no messages, as its disk is nearly full
 blindSpots:
   alarms: >-
-    its alarms, and whether it needs a quorum, are unknown, because its metrics do not answer. Remedy: run
+    its alarms are unknown, because its metrics do not answer. Remedy: run
     "rabbitmq-plugins enable rabbitmq_prometheus"
-# With Mnesia, one member can do everything. With its successor Khepri, the default of version 4.2, no queue can be
-# declared without a majority. No health check says so.
-votesIf: { check: alarms, field: erlang_mnesia_held_locks, quorum: {} }
+# Quorum queues and streams need a majority. With Khepri, the default of version 4.2, so does declaring any queue. No
+# health check says so.
+quorum: {}
 impact:
   - severity: lost
     text: Messages between programs get stuck

@@ -49,10 +49,13 @@ checks:
         message: rejects writes, as its clients are paused
         rejectsClients: true
         remedy: wait, or end the pause (CLIENT UNPAUSE)
+      # Each is there once a client has used the command to wait for replicas.
+      - &wait { name: cmdstat_wait, role: info, synchronous: true }
+      - &waitaof { name: cmdstat_waitaof, role: info, synchronous: true }
       # Only a replica has it.
       - &link { name: master_link_status, role: member-role, roles: { down: candidate } }
       - &role { name: role, role: member-role, roles: { master: leader, slave: follower } }
-    send: [CLUSTER INFO, PING, INFO]
+    send: [CLUSTER INFO, PING, INFO, INFO commandstats]
     # Without a cluster, this question would be counted as an error each time.
     matches: 'cluster_state:'
   - id: state
@@ -65,6 +68,8 @@ checks:
       - *limit
       - *replicas
       - *paused
+      - *wait
+      - *waitaof
       - *link
       - *role
       # A promoted replica keeps the id of its former primary as its second id.
@@ -73,13 +78,14 @@ checks:
       # Replicas that follow each other report a working link, so only these show that they have no primary.
       - { name: master_host, role: primary-host }
       - { name: master_port, role: primary-port }
-    send: [PING, INFO]
+      - { name: connected_slaves, role: replicas }
+    send: [PING, INFO, INFO commandstats]
   - id: state
     kind: line
     port: 6379
     fields: *standalone
     # For a user that may do nothing else, and so needs no password. The server then accepts any.
-    send: [AUTH plasmatop -, PING, INFO]
+    send: [AUTH plasmatop -, PING, INFO, INFO commandstats]
     # The user may ask PING, too.
     matches: PONG|MISCONF|LOADING|MASTERDOWN
 blindSpots:

@@ -86,6 +86,7 @@ export type Collect = (node: NodeName, trigger: Trigger, request?: CollectReques
 export const collectorTasks = ({
   config: { topology },
   nodes,
+  probe,
   clock,
   observe,
   isActionWaiting,
@@ -194,7 +195,7 @@ export const collectorTasks = ({
     const callers = collector.callers.splice(0);
     collector.pending = undefined;
     collector.lastRunMs = clock.monotonic();
-    const request = mergeRequests(callers);
+    const request = { ...mergeRequests(callers), probe };
     const read = async () => (signal.aborted ? undefined : collector.collect(signal, request));
     const requesters = [pending, ...callers].filter((requester) => requester !== undefined);
     const isForView = requesters.some(({ trigger }) => VIEW_TRIGGERS.includes(trigger));

@@ -15,6 +15,7 @@ import type { EvaluatedInstance } from './health/evaluate-instance.ts';
 import { evaluateInstance } from './health/evaluate-instance.ts';
 import { evaluateServices } from './health/evaluate-services.ts';
 import type { EvaluationInput, NodeContext } from './health/evaluation-input.ts';
+import type { Membership } from './health/membership.ts';
 import { evaluateNode, nodeContextEvaluator } from './health/node-verdict.ts';
 import { isLagging } from './health/outdated-responses.ts';
 import { countVerdicts, worst } from './health/rollup.ts';
@@ -43,11 +44,22 @@ const explanationOf = ({
 };
 
 /** Converts an evaluated instance to its published state. */
-const toState = (instance: EvaluatedInstance, { previous, nowMs }: EvaluationInput): InstanceState => {
+const toState = (
+  instance: EvaluatedInstance & Membership,
+  { previous, nowMs }: EvaluationInput,
+): InstanceState => {
   const previousState = previous?.instances.get(instance.id);
   // The fields that only the evaluation uses are left out: some of them change at every poll.
-  const { disconnectedServices, roleSeenMs, mayBeSteppingDown, upMs, unreachable, overdue, ...state } =
-    instance;
+  const {
+    disconnectedServices,
+    roleSeenMs,
+    mayBeSteppingDown,
+    mayLackVote,
+    upMs,
+    unreachable,
+    overdue,
+    ...state
+  } = instance;
   const { blockedBy, stoppedWith, missingStep, ...publicFields } = state;
   const hasSameVerdict = previousState?.verdict === instance.verdict;
   const downSinceMs = downSince(instance, previousState, nowMs);

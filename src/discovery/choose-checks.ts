@@ -248,7 +248,7 @@ const choosePortChecks = async (
   const guessedChecks = isHanging ? guessDefaultChecks(service, node) : [];
   if (guessedChecks.length > 0) return guessedChecks;
 
-  const passwordAdvice = `${node} asks for a password. Remedy: name a file with it in services.${name}.headers`;
+  const passwordAdvice = `${node} asks for a password or token. Remedy: name a file with it in services.${name}.headers`;
   const disabledChecks = checksNeedingSetup(
     software,
     knownChecks,

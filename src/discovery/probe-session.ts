@@ -20,7 +20,7 @@ export class ProbeSession {
   readonly routes = new Map<number, ProbeRoute>();
   /** The ports that timed out even when probed from their own node, or after they had accepted the connection. */
   readonly timedOutPorts = new Set<number>();
-  /** The checks that got HTTP 401, by id. */
+  /** The checks that got HTTP 401 or 403, by id. */
   readonly unauthorisedChecks = new Map<string, CheckDefinition>();
   /** Some request, other than a bare TCP connection, has ended without a timeout. */
   hasResponded = false;
@@ -56,7 +56,7 @@ export class ProbeSession {
     if (this.#service.software?.isLoadBalancer && result.response === undefined)
       this.#cachedFailures.set(key, result);
     this.hasUntrustedCertificate ||= !result.ok && result.failure.kind === 'tls-untrusted';
-    if (!result.ok && probeHttpStatus(result) === 401)
+    if (!result.ok && [401, 403].includes(probeHttpStatus(result)))
       this.unauthorisedChecks.set(check.id, this.withRoute(check));
     return result;
   };

@@ -9,8 +9,9 @@ import { inlineYaml } from '../config/topology/parse-yaml.ts';
 import { gapSentence, withRemedyText } from '../model/blind-spot.ts';
 import { CLOUD_INIT_MAIN, isCloudInit } from '../model/cloud-init.ts';
 import { isContainer } from '../model/containers.ts';
-import { plural } from '../model/text/phrases.ts';
+import { plural, shortList } from '../model/text/phrases.ts';
 import { dataFolder, isDispensable } from '../model/topology/graph.ts';
+import { isAboutMembers } from '../model/topology/replication.ts';
 import { isUserUnit, systemdName } from '../model/topology/service-units.ts';
 import { PEER_PORT } from '../model/topology.ts';
 import { type ChosenCheck, readsRole, toTopologyCheck } from './chosen-check.ts';
@@ -22,6 +23,8 @@ import { type FoundNeed, needsIn } from './needs.ts';
 import { stablePorts } from './port-rules.ts';
 import type { DraftStep } from './steps.ts';
 import { bootChain, relationsIn, type UnitRelations } from './unit-relations.ts';
+
+const MAX_LISTED_PEERS = 3;
 
 const startDurationText = ({ startMs }: DraftService['unit']): string | undefined =>
   startMs === undefined ? undefined : `${Math.max(1, Math.ceil(startMs / 1000))}s`;
@@ -57,30 +60,60 @@ const yamlLine = (key: string, value: unknown, comment?: string): readonly strin
 const asListItem = (rows: readonly string[]): readonly string[] =>
   rows.map((row, index) => `${index === 0 ? '  - ' : '    '}${row}`);
 
+/** Returns the quorum of the service's software, for the kind of installation that its checks have shown. */
+const knownQuorum = (software: KnownSoftware | undefined, choices: readonly ChosenCheck[]) =>
+  (choices.some(({ isVoter }) => isVoter) ? software?.votesIf?.quorum : undefined) ?? software?.quorum;
+
+/** Says why the votes of the service cannot be counted; undefined if they can. */
+const unknownVotesReason = (
+  { software, unwatchedPeers = [] }: DraftService,
+  choices: readonly ChosenCheck[],
+  silentNodeCount: number,
+): string | undefined => {
+  const checks = choices.flatMap(({ check, isOff }) => (isOff ? [] : check));
+  const isReported = choices.some(({ isVoter }) => isVoter) || checks.some(readsRole);
+  if (software?.checks.some(readsRole) && !isReported)
+    return 'the check that reports its votes has no answer';
+  // The safety checks allow for the nodes that have not answered, and for the members that a check counts or lists.
+  const countsMembers = checks.some((check) => 'fields' in check && check.fields?.some(isAboutMembers));
+  const needsMajority = knownQuorum(software, choices)?.votes === undefined;
+  return needsMajority && !countsMembers && unwatchedPeers.length > silentNodeCount
+    ? `it seems to have members that are not watched, at ${shortList(unwatchedPeers, MAX_LISTED_PEERS)}`
+    : undefined;
+};
+
 /** Renders `quorum:` if the service's members need a majority, or else a comment on why it was left out. */
 const quorumLines = (
-  { software, ports, peerPorts, hasUnconnectedMembers, isGroupUnknown, hasStandaloneMembers }: DraftService,
+  service: DraftService,
   choices: readonly ChosenCheck[],
+  silentNodeCount: number,
 ): readonly string[] => {
+  const { software, ports, peerPorts, hasUnconnectedMembers, isGroupUnknown, hasStandaloneMembers } = service;
   if (isGroupUnknown)
     return [
       '# These members did not say to which group they belong: please add them to one of those with this unit.',
     ];
   if (ports.size < 2) return [];
   if (hasStandaloneMembers) return ['# Each of its members works for itself.'];
-  const quorum = choices.some(({ isVoter }) => isVoter) ? software?.votesIf?.quorum : software?.quorum;
+  const quorum = knownQuorum(software, choices);
+  const doubt = unknownVotesReason(service, choices, silentNodeCount);
+  const guess = doubt === undefined ? {} : { guess: true };
   // If an external system elects the leader, the members need no connections to each other.
   const needsMajority = quorum !== undefined && quorum.votes === undefined;
   if (needsMajority && hasUnconnectedMembers)
     return [
       '# Its members are not connected to each other, so each works for itself. If they vote: quorum: {}',
     ];
-  if (quorum !== undefined) return yamlLine('quorum', quorum);
+  if (quorum !== undefined) return yamlLine('quorum', { ...quorum, ...guess }, doubt);
   // A shipped description would name the quorum if there were one. An operator's file may have omitted it.
   if (software !== undefined && !software.isOperatorDefined) return [];
   // A program that reports its role is usually a member of a group that votes.
   if (choices.some(({ check }) => readsRole(check)))
-    return yamlLine('quorum', {}, 'its answer reports a role; remove this if its members do not vote');
+    return yamlLine(
+      'quorum',
+      guess,
+      doubt ?? 'its answer reports a role; remove this if its members do not vote',
+    );
   return peerPorts.length > 0
     ? [`# Its members are connected to each other on port ${peerPorts.join(', ')}. If they vote: quorum: {}`]
     : [];
@@ -186,7 +219,7 @@ const serviceLines = (
   service: DraftService,
   { requires, wants, after }: UnitRelations,
   needs: readonly FoundNeed[],
-  { draft, checks }: DiscoveryResult,
+  { draft, checks, silent }: DiscoveryResult,
 ): readonly string[] => {
   const { name, unit, software } = service;
   const choices = checks.get(name) ?? [];
@@ -225,7 +258,7 @@ const serviceLines = (
       ...(software?.limitations === undefined ? [] : [software.limitations]),
       ...(software?.isUntested && software.tested === undefined ? [UNTESTED] : []),
     ]),
-    ...quorumLines(service, choices),
+    ...quorumLines(service, choices, silent.length),
     ...yamlLine('replication', isReplicated ? software?.replication : undefined),
     ...checkLines(choices),
     ...impactLines(impact),

@@ -233,6 +233,7 @@ const readFields = (fields: readonly BodyField[], json: JsonBody): BodyReading =
       case 'members':
       case 'primary-host':
       case 'primary-port':
+      case 'no-takeover':
       case 'reason':
       case 'info':
         break;

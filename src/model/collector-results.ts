@@ -44,6 +44,7 @@ export const REPLACES_PREVIOUS: { readonly [Name in ResultName]: (result: NodeRe
   configTests: always,
   processStats: always,
   titles: always,
+  stopAnswers: always,
   programs: always,
   backends: always,
   pools: always,

@@ -6,6 +6,7 @@
 import * as z from 'zod';
 import { failedAttemptSchema, failedReloadSchema } from './attempt-schema.ts';
 import { balancerPoolsSchema, balancerReadingSchema } from './backends.ts';
+import { stopAnswerSchema } from './before-stop.ts';
 import { blindSpotSchema } from './blind-spot.ts';
 import { cloudInitSchema, jobQueueSchema } from './boot-facts.ts';
 import { configTestResultSchema } from './config-test.ts';
@@ -401,6 +402,8 @@ export const nodeResultsSchema = z.object({
   drainsUnderWay: z.array(z.string()),
   processStats: processStatsSchema,
   titles: z.array(titleReadingSchema),
+  /** Read when an action would interrupt a service that has `beforeStop`. */
+  stopAnswers: z.array(stopAnswerSchema),
   programs: z.array(programSchema),
   backends: z.array(balancerReadingSchema),
   /** Read when an action would interrupt a service that may be behind one of the node's load balancers. */

@@ -44,6 +44,8 @@ export const fieldBlock = ({ text, shortName, fieldName, block }: ValueSchemas) 
      * - `replication-id`: identifies the history of the data; primaries that share an id belong to one group.
      * - `cluster-id`: the same on all members of one cluster.
      * - `primary-host`, `primary-port`: the address of the server that a replica follows.
+     * - `no-takeover`: the member cannot replace a primary or a synchronous replica if the answer has it; with `equals`
+     *   or `oneOf`, only with such a value.
      * - `reason`: the program's own explanation, which is quoted with the fault of a `status` or `fault` field.
      * - `info`: shown, not evaluated.
      */
@@ -60,6 +62,7 @@ export const fieldBlock = ({ text, shortName, fieldName, block }: ValueSchemas) 
       'cluster-id',
       'primary-host',
       'primary-port',
+      'no-takeover',
       'reason',
       'info',
     ]),
@@ -129,6 +132,8 @@ export const quorumBlock = ({ text, shortName, block }: ValueSchemas) =>
     documented: text.exactOptional(),
     /** The votes that are needed, where that is not more than half: 1 for a database with one writer. */
     votes: z.number().int().min(1).exactOptional(),
+    /** Nothing reports who votes, or how many votes are needed. Such a quorum explains failures, but proves no action safe. */
+    guess: flag,
   });
 
 /** The three systemd relations that plasmatop uses, as lists of full unit names. */

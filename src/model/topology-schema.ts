@@ -4,6 +4,7 @@
  */
 
 import * as z from 'zod';
+import { beforeStopBlock } from './before-stop.ts';
 import { bootstrapBlock } from './bootstrap.ts';
 import type { SettingSchemas } from './checks/check-kind.ts';
 import { type AnyCheck, CHECK_KINDS } from './checks/kinds.ts';
@@ -124,6 +125,8 @@ const serviceSchema = z.object({
   configTest: configTestBlock(VALUES, text).optional(),
   keepsOldConfiguration: z.boolean().optional(),
   toleratesRestart: z.boolean().optional(),
+  /** The request that asks whether the group can do without a member, from `known/`. */
+  beforeStop: beforeStopBlock(SETTINGS).optional(),
   /** The commands that ask the program about its state, from `known/`. */
   inspections: blocks.inspectionsBlock(VALUES).optional(),
   /** A row with `isDerived` is not in the topology file: the loader has concluded it from the flow. */

@@ -15,7 +15,7 @@ import { instanceAt, membersOf, unitOn } from '../../model/lookup.ts';
 import { sentenceList, shortList } from '../../model/text/phrases.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { runsOn } from '../../model/topology/graph.ts';
-import { hasFieldWithRole } from '../../model/topology/replication.ts';
+import { hasFieldWithRole, reportsRoles } from '../../model/topology/replication.ts';
 import type { Service } from '../../model/topology.ts';
 import { isMissing, isStartDone, isUp } from '../../model/unit-state.ts';
 
@@ -188,7 +188,8 @@ const isRunning = ({ memberRole, unit }: InstanceState): boolean => memberRole !
 
 /** Whether the members of the service can report anything that could be compared. */
 export const reportsGroup = (cluster: Cluster, service: Service): boolean =>
-  (['member-role', 'cluster-size', 'cluster-id'] as const).some((role) => hasFieldWithRole(service, role)) ||
+  reportsRoles(service) ||
+  (['cluster-size', 'cluster-id'] as const).some((role) => hasFieldWithRole(service, role)) ||
   membersOf(cluster, service.name).some(({ fixedRole }) => fixedRole !== undefined);
 
 const notCompared = (why: string) =>

@@ -40,6 +40,7 @@ import {
 } from './drains.ts';
 import { endedRuns, erasedFileHazards } from './erased-files.ts';
 import { createDownPredicate } from './forecast.ts';
+import { neededMemberHazards } from './needed-members.ts';
 import { oneShotHazards } from './one-shots.ts';
 import { shutdownHazards } from './shutdown.ts';
 import { sideEffectsOf } from './side-effects.ts';
@@ -293,6 +294,7 @@ const HAZARD_FINDERS: readonly ((input: HazardInput) => readonly string[])[] = [
   teardownHazards,
   probableGroupHazards,
   groupCheckHazards,
+  neededMemberHazards,
   changedFileHazards,
   configTestHazards,
   forgottenDrainHazards,

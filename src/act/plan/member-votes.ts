@@ -3,7 +3,9 @@
  * its role, such as leader, follower or candidate, and is undefined if no check reports one. Pure.
  */
 
+import { listedMembersOf } from '../../diagnose/health/group-reports.ts';
 import { votesNeeded, withRoles } from '../../diagnose/health/quorum.ts';
+import { doesNoWork } from '../../diagnose/health/serving.ts';
 import { fieldsOf } from '../../model/checks/kinds.ts';
 import type { Cluster, ClusterHealth, InstanceState, QuorumState } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
@@ -29,6 +31,10 @@ export const holdsVote = (cluster: Cluster, service: Service, node: NodeName): b
   const targetMember = members.find((member) => member.node === node);
   const quorum = cluster.services.get(service.name)?.quorum;
   if (targetMember === undefined || quorum === undefined) return undefined;
+  const isAssumed = cluster.instances.get(targetMember.id)?.memberRole === undefined;
+  // A guessed quorum may hold although it seems lost, and a member that reports no role may be part of it.
+  if (service.quorum?.guess && isAssumed && isVoter(targetMember) && !doesNoWork(targetMember))
+    return undefined;
   // Members on unread nodes may complete a majority that seems lost.
   const mayHaveUnreadVoters = quorum.status !== 'held' && unreadNodes(cluster, service.name).length > 0;
   if (mayHaveUnreadVoters && isVoting(targetMember)) return undefined;
@@ -41,7 +47,6 @@ export const holdsVote = (cluster: Cluster, service: Service, node: NodeName): b
     seenVoteCount > 0 && seenVoteCount < quorum.needed && members.filter(mayVote).length >= quorum.needed;
   if (mayHaveUnseenVotes && mayVote(targetMember)) return undefined;
   // If the role is only assumed from the member's health, it is no vote while the group has lost its quorum.
-  const isAssumed = cluster.instances.get(targetMember.id)?.memberRole === undefined;
   if (leadsOrFollows(targetMember)) return !isAssumed || quorum.status !== 'lost';
   // A candidate's vote counts while an election that can succeed is under way.
   if (isVoting(targetMember)) return quorum.status === 'held' && seenVoteCount < quorum.needed;
@@ -71,6 +76,27 @@ export const hasSilentPort = ({ checks }: InstanceState): boolean =>
   checks.some(({ verdict }) => verdict === 'failing');
 
 /**
+ * Returns why `votes` may be too few for a majority of the group that its members report; undefined if they are enough.
+ * The reported group may lack some watched members, which then may have no vote, or include members that are not watched.
+ */
+const reportedGroupDoubt = (cluster: Cluster, service: Service, votes: number): string | undefined => {
+  const voters = currentVoters(cluster, service);
+  const sizes = voters.flatMap(({ clusterSize }) => clusterSize ?? []);
+  if (sizes.length > 0) {
+    const size = Math.max(...sizes);
+    const surplus = voters.length - size;
+    return surplus > 0 && votes - surplus < votesNeeded(size)
+      ? 'not all of its members are reported to have a vote'
+      : undefined;
+  }
+  const listed = new Set(voters.flatMap((member) => listedMembersOf(member, cluster.facts) ?? []));
+  const hasUnwatchedMembers = listed.size > membersOf(cluster, service.name).filter(isVoter).length;
+  return hasUnwatchedMembers && votes < votesNeeded(listed.size)
+    ? 'it lists members that are not watched, and whose votes are not known'
+    : undefined;
+};
+
+/**
  * Returns why the `remainingVoters` members may be too few although they seem to be enough, for example because an
  * unreachable node may be a member too. Undefined if they are enough even in the worst case.
  */
@@ -81,7 +107,8 @@ export const quorumUncertainty = (
   remainingVoters: readonly InstanceState[],
 ): string | undefined => {
   const needsMajority = service.quorum?.votes === undefined;
-  if (needsMajority && !service.checks.some(reportsHealth)) return 'no check reports the voting members';
+  if (!service.checks.some(reportsHealth)) return 'no check reports the voting members';
+  if (service.quorum?.guess) return 'it is not known which members vote, or how many votes are needed';
   const unhealthyNodes = remainingVoters
     .filter((member) => isUnhealthyFollower(service, member) || hasSilentPort(member))
     .map(({ node }) => node);
@@ -96,8 +123,10 @@ export const quorumUncertainty = (
       : [],
   );
   if (isolatedNodes.length > 0) return `${nodesPhrase(isolatedNodes, 0)} cannot be reached by all members`;
-  // The remaining doubts concern the group's size, which matters only for a majority, and only if no member reports it.
-  if (!needsMajority || allMembers.some(({ clusterSize }) => clusterSize !== undefined)) return undefined;
+  // The remaining doubts concern the group's size, which matters only for a majority.
+  if (!needsMajority) return undefined;
+  const doubt = reportedGroupDoubt(cluster, service, certainVotes);
+  if (doubt !== undefined || allMembers.some(({ clusterSize }) => clusterSize !== undefined)) return doubt;
   if (allMembers.filter(({ memberRole }) => memberRole === 'follower').length === members.length)
     return 'its leader is not watched, so its size is not known';
   const silentNodes = unreadNodes(cluster, service.name);

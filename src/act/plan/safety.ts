@@ -4,6 +4,7 @@
  * sufficient for a plain yes: the plan must also be free of hazards and of forecast losses. Pure.
  */
 
+import { declinesTakeover } from '../../diagnose/health/group-reports.ts';
 import { canTakeOver, doesNoWork } from '../../diagnose/health/serving.ts';
 import { startSafety } from '../../diagnose/steps/promotion.ts';
 import type { QuorumForecast } from '../../model/action.ts';
@@ -110,7 +111,10 @@ const replicationSafety = (input: SafetyInput, member: Member): Safety => {
   const isElected = service.quorum !== undefined;
   if (instance.memberRole === 'leader') {
     if (!isElected) return unproved('it is a primary, and no replica is known to take over by itself');
-    const successor = peers.find((peer) => canTakeOver(peer) && peer.replica?.status === 'current');
+    const candidates = peers.filter((peer) => !declinesTakeover(peer, input.cluster.facts));
+    if (candidates.length === 0 && peers.length > 0)
+      return unproved('it is the primary, and its replicas report that they do not take over');
+    const successor = candidates.find((peer) => canTakeOver(peer) && peer.replica?.status === 'current');
     return successor
       ? safe(`an up-to-date replica on ${successor.node} can take over`)
       : unproved('it is the primary, and no healthy replica is known to be up to date');

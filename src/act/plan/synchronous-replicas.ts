@@ -3,6 +3,7 @@
  * the primary commits, so each replica counts as synchronous until the primary's own answer shows otherwise. Pure.
  */
 
+import { declinesTakeover } from '../../diagnose/health/group-reports.ts';
 import { canTakeOver, doesNoWork } from '../../diagnose/health/serving.ts';
 import { interpretResponse } from '../../facts/health-response.ts';
 import { fieldsOf, responseValues } from '../../model/checks/kinds.ts';
@@ -41,9 +42,11 @@ const mayConfirmWrites = (member: InstanceState, isSynchronous: boolean): boolea
   return isSynchronous || !doesNoWork(member);
 };
 
-const isWorkingReplica = (member: InstanceState): boolean =>
+/** Whether the member is a working replica that its group may choose to confirm writes. */
+const isSpareReplica = ({ facts }: Cluster, member: InstanceState): boolean =>
   member.memberRole === 'follower' &&
   canTakeOver(member) &&
+  !declinesTakeover(member, facts) &&
   (member.replica === undefined || member.replica.status === 'current');
 
 /**
@@ -66,13 +69,16 @@ export const waitingWritesText = (
   // Only a group with elections replaces a synchronous replica. Any other primary may wait for this very one.
   const isElected = service.quorum !== undefined;
   const spareCount = isElected
-    ? remaining.filter((one) => one !== member && isWorkingReplica(one)).length
+    ? remaining.filter((one) => one !== member && isSpareReplica(cluster, one)).length
     : 0;
   if (isPrimary(member))
     return isElected && spareCount === 1
       ? `writes to ${service.name} may stop until ${node} is back, because the next primary has no replica that could confirm them`
       : undefined;
-  if (spareCount > 0 || !mayConfirmWrites(member, isSynchronous)) return undefined;
+  // A group that decides by a majority may wait for so many members with each write, including the primary.
+  const { needed = 0 } =
+    (service.quorum?.votes === undefined && cluster.services.get(service.name)?.quorum) || {};
+  if (spareCount >= Math.max(1, needed - 1) || !mayConfirmWrites(member, isSynchronous)) return undefined;
   const evidence = isSynchronous
     ? 'the primary needs a replica to confirm them'
     : 'it is not known whether the primary waits for this replica';

@@ -6,6 +6,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
+import { beforeStopBlock } from '../../model/before-stop.ts';
 import { bootstrapBlock } from '../../model/bootstrap.ts';
 import { formatProblems, type Problem } from '../../model/config-problem.ts';
 import { configTestBlock } from '../../model/config-test.ts';
@@ -126,6 +127,8 @@ const knownSchema = strict({
       withRemedy('does not say how to query the group', 'write check and field, or port, path and member'),
     )
     .exactOptional(),
+  /** A request that is sent only before an action interrupts a member, and asks whether its group can do without it. */
+  beforeStop: beforeStopBlock(SETTING_SCHEMAS).exactOptional(),
   /** The manual procedure that replaces the starts of a group's members while all of them are down. */
   bootstrap: bootstrapBlock(VALUE_SCHEMAS, SETTING_SCHEMAS.regularExpression).exactOptional(),
   /** The user impact when the software works nowhere, or with `perNode` when it fails on one node. */
@@ -306,6 +309,7 @@ export const inheritedTraitsOf = (software: KnownSoftware | undefined): Partial<
   ...(software?.configuration && { proxySyntax: software.configuration }),
   ...(software?.replication === 'async' && { supportsReplicas: true }),
   ...(software?.configTest && { configTest: software.configTest }),
+  ...(software?.beforeStop && { beforeStop: { fields: [], ...software.beforeStop } }),
   ...(software?.inspections && { inspections: software.inspections }),
   ...(software?.keepsOldConfiguration && { keepsOldConfiguration: true }),
   ...(software?.toleratesRestart && { toleratesRestart: true }),

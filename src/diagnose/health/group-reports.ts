@@ -1,5 +1,6 @@
 /** Reads the cluster id and the members that a member reports, and the primary that it follows. Pure. */
 
+import { hasFault } from '../../facts/health-response.ts';
 import type { BodyField } from '../../model/checks/check-kind.ts';
 import { fieldsOf, responseValues } from '../../model/checks/kinds.ts';
 import type { ClusterFacts, InstanceState, ObservedCluster } from '../../model/cluster.ts';
@@ -27,6 +28,17 @@ export const reportedValues = (
         .map(({ name }) => String(responseValues(lastResponse?.response)?.[name] ?? '')),
     )
     .filter((value) => value !== '');
+
+/** Whether the member reports that it will not take the place of another one, as a paused Patroni or an arbiter does. */
+export const declinesTakeover = ({ checks }: Pick<Member, 'checks'>, facts: ClusterFacts): boolean =>
+  checks
+    .flatMap(({ id }) => facts.checks.get(id) ?? [])
+    .some(({ target, lastResponse }) =>
+      fieldsOf(target.spec).some(
+        (field) =>
+          field.role === 'no-takeover' && hasFault(field, responseValues(lastResponse?.response) ?? {}),
+      ),
+    );
 
 /** A silent member reports nothing, because it may be wiped and joined anew meanwhile. */
 const currentValue = (member: Member, facts: ClusterFacts, role: BodyField['role']): string | undefined =>

@@ -6,6 +6,7 @@
 import { interpretResponse } from '../../facts/health-response.ts';
 import type { CheckFacts, InstanceState, MemberRole } from '../../model/cluster.ts';
 import type { InstanceMemory } from '../../model/memory-schema.ts';
+import { namesOnlyNonVoters } from '../../model/topology/replication.ts';
 import type { Service } from '../../model/topology.ts';
 import { isVotelessRole } from '../../model/votes.ts';
 import type { EvaluatedCheck } from './check-verdict.ts';
@@ -16,6 +17,8 @@ export type Membership = Pick<InstanceState, 'memberRole' | 'clusterSize' | 'rol
   readonly roleSeenMs?: number;
   /** The member reports that it leads, but also that it is unhealthy, so it may be giving way to another leader. */
   readonly mayBeSteppingDown?: true;
+  /** Only some members of the group vote, and this one has never said whether it does. */
+  readonly mayLackVote?: true;
 };
 
 /** The member role in the newest answer, good or bad, of a member that is silent now. */
@@ -79,6 +82,9 @@ export const membershipOf = (
     roleSeenMs,
     roleSinceMs: memberRole && roleSince({ memberRole, clusterSize, roleSeenMs }, previous),
     mayBeSteppingDown: checksWithRole.some((check) => isUnhealthyLeader(service, check)) || undefined,
+    mayLackVote:
+      (service.quorum && namesOnlyNonVoters(service) && facts.some(({ lastResponse }) => !lastResponse)) ||
+      undefined,
     nonVoting: (role !== undefined && isVotelessRole(role)) || undefined,
   };
 };

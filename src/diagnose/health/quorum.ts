@@ -21,6 +21,7 @@ import { reportsRoles } from '../../model/topology/replication.ts';
 import type { Service } from '../../model/topology.ts';
 import { isVoter, isVoting, leadsOrFollows, votesAmong } from '../../model/votes.ts';
 import type { EvaluatedInstance } from './evaluate-instance.ts';
+import type { Membership } from './membership.ts';
 import { BOOT_MS, isBooting } from './power.ts';
 
 /** The fields of an instance that the vote count uses. */
@@ -40,6 +41,7 @@ export type Member = Pick<
   | 'unit'
   | 'mayBeSteppingDown'
 > &
+  Pick<Membership, 'mayLackVote'> &
   Partial<Pick<EvaluatedInstance, 'checks'>>;
 
 /** The votes that a group of `expected` members needs: a majority. */
@@ -282,6 +284,9 @@ const statusByVotes = (group: Group): QuorumState['status'] => {
     return 'held';
   const possibleVotes = members.filter(mayVoteUnobserved).length + outside;
   if (confirmedVotes + possibleVotes >= needed) return 'unknown';
+  const doubtfulVoters = members.filter((member) => member.mayLackVote && !isVoting(member)).length;
+  if (doubtfulVoters > 0 && confirmedVotes + possibleVotes >= votesNeeded(group.expected - doubtfulVoters))
+    return 'unknown';
   const starting = startingMembers(group).length;
   return previous?.everHeld !== true && confirmedVotes + possibleVotes + starting >= needed
     ? 'forming'
@@ -329,7 +334,8 @@ export const isWorking = (member: Pick<Member, 'conditions' | 'verdict' | 'reaso
 };
 
 /**
- * The members with the roles by which they are counted: if no check reports roles, each working member is a follower.
+ * The members with the roles by which they are counted: if no check reports roles, each working member is a follower,
+ * unless it reports that it has no vote.
  */
 export const withRoles = <T extends Pick<Member, 'conditions' | 'verdict' | 'reason' | 'memberRole'>>(
   service: Service,
@@ -337,7 +343,9 @@ export const withRoles = <T extends Pick<Member, 'conditions' | 'verdict' | 'rea
 ): readonly T[] =>
   reportsRoles(service)
     ? members
-    : members.map((member) => (isWorking(member) ? { ...member, memberRole: 'follower' } : member));
+    : members.map((member) =>
+        isWorking(member) ? { ...member, memberRole: member.memberRole ?? 'follower' } : member,
+      );
 
 /**
  * Counts the votes of a service. The quorum is held when enough members lead or follow. `watchedMs` is how long this

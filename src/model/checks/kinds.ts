@@ -47,7 +47,9 @@ const healthyValue = (field: BodyField, { memberRole, size }: MemberReport): Jso
 const healthyFields = (fields: readonly BodyField[], member: MemberReport): Values =>
   Object.fromEntries(
     fields.flatMap((field) =>
-      field.role === 'fault' || field.synchronous ? [] : [[field.name, healthyValue(field, member)]],
+      ['fault', 'no-takeover'].includes(field.role) || field.synchronous
+        ? []
+        : [[field.name, healthyValue(field, member)]],
     ),
   );
 

@@ -17,6 +17,7 @@ import type { Measurement } from '../../model/measurement-schema.ts';
 import type { LogObservation, NodeResults, NodeUnits, Observation } from '../../model/observation.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
 import type { UnitList } from '../../model/unit-list.ts';
+import type { Prober } from '../checks/prober.ts';
 import type { RootAccess } from '../sudo/as-root.ts';
 import type { SignalFeed } from '../systemd/signal-feed.ts';
 import type { NodeShell, ShellOptions } from './shell.ts';
@@ -59,6 +60,8 @@ export type CollectRequest = {
   readonly isConfirmed?: boolean;
   /** How the readings for a plan may get root's rights; absent in read-only mode. */
   readonly rootAccess?: RootAccess | undefined;
+  /** Sends a request as a health check does. */
+  readonly probe?: Prober['probe'];
   /** How far back the journal is read, ms. */
   readonly withinMs?: number;
   /** The maximum length of the list of all units. */

@@ -1,5 +1,6 @@
 /** The list of all collectors, in the order in which they first run. Each reads one subject from a node. */
 
+import { stopAnswersCollector } from '../checks/before-stop.ts';
 import type { Collector } from '../collect/collector.ts';
 import { logFilesCollector } from '../files/log-files-collector.ts';
 import { followUpsCollector } from '../follow-ups/follow-ups.ts';
@@ -48,6 +49,7 @@ export const COLLECTORS: readonly Collector[] = [
   hostCollector,
   processStatsCollector,
   titlesCollector,
+  stopAnswersCollector,
   programsCollector,
   backendsCollector,
   poolsCollector,

@@ -50,9 +50,9 @@ const quorumWith = async (fixtureName: string, hasUnconnectedMembers = false) =>
   return describeCluster(found).topology.services[0]?.quorum;
 };
 
-it('gives RabbitMQ a quorum only if its members are connected and its metadata store needs a majority', async () => {
+it('gives RabbitMQ a quorum if its members are connected, whatever its metadata store', async () => {
   expect(await quorumWith('rabbitmq-4-no-majority')).toEqual({});
   expect(await quorumWith('rabbitmq-4-no-majority', true)).toBeUndefined();
-  expect(await quorumWith('rabbitmq-4-mnesia')).toBeUndefined();
-  expect(await quorumWith('rabbitmq')).toBeUndefined();
+  expect(await quorumWith('rabbitmq-4-mnesia')).toEqual({});
+  expect(await quorumWith('rabbitmq')).toEqual({});
 });

@@ -28,24 +28,24 @@ const choose = async (...names: readonly string[]) => {
     socket.on('end', () => {
       const request = received.trim().split('\r\n').join(', ');
       if (request !== '') requests.push(request);
-      socket.end(exchanges.find((exchange) => exchange.request === request)?.body ?? '');
+      socket.end(exchanges.find((exchange) => request.startsWith(exchange.request))?.body ?? '');
     });
   });
   const chosen = await chooseChecksOnLocalPort('redis-server.service', port);
   return { chosen, requests };
 };
 
-const BASIC_COMMANDS = 'PING, INFO';
+const BASIC_COMMANDS = 'PING, INFO, INFO commandstats';
 
 it('chooses a PING and INFO check, adding CLUSTER INFO in cluster mode and AUTH if a login is required', async () => {
   const withoutPassword = await choose('redis');
   expect(withoutPassword.requests).toEqual([`CLUSTER INFO, ${BASIC_COMMANDS}`, BASIC_COMMANDS]);
   expect(withoutPassword.chosen).toMatchObject([{ check: { id: 'state', kind: 'line' } }]);
   expect((await choose('valkey-cluster-down', 'redis')).chosen).toMatchObject([
-    { check: { send: ['CLUSTER INFO', 'PING', 'INFO'] } },
+    { check: { send: ['CLUSTER INFO', 'PING', 'INFO', 'INFO commandstats'] } },
   ]);
   expect((await choose('redis-password', 'redis-watcher')).chosen).toMatchObject([
-    { check: { id: 'state', send: ['AUTH plasmatop -', 'PING', 'INFO'] } },
+    { check: { id: 'state', send: ['AUTH plasmatop -', 'PING', 'INFO', 'INFO commandstats'] } },
   ]);
 });
 

@@ -174,7 +174,8 @@ describe('discovered services', () => {
   it('discovery gives etcd a quorum when the members are connected to each other, and no quorum otherwise', () => {
     const etcdIn = (nodes = recordedShopNodes()) =>
       describeCluster(discover(nodes)).topology.services.find(({ name }) => name === 'etcd');
-    expect(etcdIn()?.quorum).toEqual({});
+    // No check has answered yet.
+    expect(etcdIn()?.quorum).toEqual({ guess: true });
     const withoutPeerConnections = recordedShopNodes((text) =>
       text
         .split('\n')

@@ -35,6 +35,7 @@ it.each<[software: string, primary: string, replica: string, check: number, haza
   ['mysql', 'mysql-semisynchronous', 'mysql-read-only', 1, [NEEDS_REPLICA]],
   ['valkey', 'valkey-primary', 'valkey-replica', 1, undefined],
   ['redis', 'redis-no-replicas', 'valkey-replica', 1, [NEEDS_REPLICA]],
+  ['redis', 'redis-wait', 'valkey-replica', 1, [NEEDS_REPLICA]],
   ['patroni', 'patroni-4-primary', 'patroni-4-replica', 0, undefined],
 ])('the answer of a real %s primary decides: %s', async (name, primary, replica, index, hazards) => {
   expect(planOn(await recordedPair(name, index, [replica, primary]), 'restart').hazards).toEqual(hazards);

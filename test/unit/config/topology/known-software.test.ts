@@ -48,6 +48,7 @@ const EXPECTED_READINGS: Readonly<
   'chrony-never-synchronised': ['chrony', 'sources', 'no time server answers: 10.77.0.99'],
   'chrony-server-lost': ['chrony', 'sources', 'no time server answers: 127.0.0.1'],
   'chrony-stopped': ['chrony', 'sources', '506 Cannot talk to daemon'],
+  'consul-no-token': ['consul', 'agent', '403 Forbidden'],
   'consul-client': ['consul', 'agent', 'ok', 'learner'],
   'consul-client-alone': ['consul', 'agent', 'knows no server', 'learner'],
   'consul-follower': ['consul', 'agent', 'ok', 'follower'],
@@ -127,6 +128,7 @@ const EXPECTED_READINGS: Readonly<
   'minio-one-down': ['minio', 'cluster', 'ok'],
   'minio-two-down': ['minio', 'cluster', '503 Service Unavailable'],
   mongodb: ['mongod', 'state', 'ok', 'leader'],
+  'mongodb-arbiter': ['mongod', 'state', 'ok', 'follower'],
   'mongodb-no-primary': ['mongod', 'state', 'no leader', 'candidate'],
   'mongodb-not-initiated': ['mongod', 'state', 'is not a member of its group', 'removed'],
   'mongodb-primary': ['mongod', 'state', 'ok', 'leader'],
@@ -176,7 +178,10 @@ const EXPECTED_READINGS: Readonly<
   'node-exporter-bad-web-config': ['node-exporter', 'page', '500 Internal Server Error'],
   'node-exporter-stuck': ['node-exporter', 'page', 'ok'],
   'nomad-client': ['nomad', 'agent', 'ok', 'learner'],
-  'nomad-client-health': ['nomad', 'health', 'ok'],
+  'nomad-client-health': ['nomad', 'health', 'ok', 'learner'],
+  'nomad-server-health': ['nomad', 'health', 'ok'],
+  'nomad-peers': ['nomad', 'peers', 'ok'],
+  'nomad-no-token': ['nomad', 'agent', '403 Forbidden'],
   'nomad-follower': ['nomad', 'agent', 'ok', 'follower'],
   'nomad-leader': ['nomad', 'agent', 'ok', 'leader'],
   'nomad-separate-first': ['nomad', 'agent', 'ok', 'leader'],
@@ -184,6 +189,11 @@ const EXPECTED_READINGS: Readonly<
   'nomad-no-quorum': ['nomad', 'agent', 'no leader', 'candidate'],
   'nomad-no-quorum-health': ['nomad', 'health', '500 server is not ok: No cluster leader'],
   opensearch: ['opensearch', 'cluster', 'ok'],
+  'opensearch-manager': ['opensearch', 'roles', 'ok'],
+  'opensearch-data-node': ['opensearch', 'roles', 'ok', 'learner'],
+  'opensearch-replicated': ['opensearch', 'cluster', 'ok'],
+  'opensearch-unreplicated': ['opensearch', 'cluster', 'ok'],
+  'opensearch-yellow': ['opensearch', 'cluster', 'ok'],
   'opensearch-alone': ['opensearch', 'cluster', 'has no cluster manager'],
   'opensearch-peers-silent': ['opensearch', 'cluster', 'ok'],
   'opensearch-red': ['opensearch', 'cluster', 'some of its data are missing'],
@@ -240,6 +250,7 @@ const EXPECTED_READINGS: Readonly<
   'redis-read-only': ['redis-server', 'state', 'rejects writes, as it cannot save its data', 'leader'],
   'redis-sentinel': ['redis-sentinel', 'sentinels', 'ok'],
   'redis-sentinel-tilt': ['redis-sentinel', 'sentinels', 'decides nothing for now'],
+  'redis-wait': ['redis-server', 'state', 'ok', 'leader'],
   'redis-watcher': ['redis-server', 'state', 'ok', 'leader'],
   seaweedfs: ['seaweedfs-master', 'leader', 'ok'],
   'seaweedfs-no-quorum': ['seaweedfs-master', 'leader', '503 Service Unavailable'],
@@ -326,8 +337,10 @@ const EXPECTED_READINGS: Readonly<
   'zookeeper-no-quorum': ['zookeeper', 'state', 'no leader', 'candidate'],
 };
 
-/** Responses from which discovery derives quorum membership. The discovery tests cover them. */
+/** Responses that no regular check reads. The tests of discovery and of the safety checks cover them. */
 const DISCOVERY_ONLY_FIXTURES = [
+  'minio-dispensable',
+  'minio-needed',
   'mariadb-no-galera',
   'nats-jetstream',
   'nats-no-jetstream',
@@ -348,9 +361,11 @@ const requestOf = (check: KnownSoftware['checks'][number]): string => {
   return ('path' in check ? check.path : undefined) ?? '/';
 };
 
-/** The answers of MariaDB and MySQL were recorded with several lists of their variables. */
+/** The answers of MariaDB and MySQL were recorded with several lists of their variables, and most of Redis without its statistics. */
 const isSameRequest = (one: string, other: string): boolean =>
-  one === other || ['wsrep_', 'role'].some((first) => one.startsWith(first) && other.startsWith(first));
+  one === other ||
+  one === `${other}, INFO commandstats` ||
+  ['wsrep_', 'role'].some((first) => one.startsWith(first) && other.startsWith(first));
 
 /** Of several checks with the same id, a topology has only one: that of the request, or the last one. */
 const uniqueChecks = ({ checks }: KnownSoftware, request?: string): KnownSoftware['checks'] => [
