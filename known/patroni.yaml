@@ -42,6 +42,12 @@ checks:
       - { name: "$.replication[?@.state == 'streaming']", role: replicas }
       # This also covers a synchronous_standby_names that Patroni does not manage.
       - { name: "$.replication[?@.sync_state != 'async'].sync_state", role: info, synchronous: true }
+      # A paused group replaces no member. A priority of 0 means the same as the tag before it.
+      - { name: $.pause, role: no-takeover, equals: 'true' }
+      - { name: $.tags.nosync, role: no-takeover, equals: 'true' }
+      - { name: $.tags.sync_priority, role: no-takeover, equals: '0' }
+      - { name: $.tags.nofailover, role: no-takeover, equals: 'true' }
+      - { name: $.tags.failover_priority, role: no-takeover, equals: '0' }
   # Patroni 3.0 may go on to say "start failed" although its PostgreSQL is the working primary, or lead without one.
   - { id: clients, kind: postgresql, port: 5432, fall: 6 }
   - { id: clients, kind: tcp, port: 5432, fall: 6 }
@@ -61,6 +67,7 @@ blindSpots:
 # The waits of PostgreSQL, as in postgresql.yaml. Patroni itself reports the roles and the replication.
 titles:
   program: postgres
+  primary: '^postgres: (?:\S+: )?walwriter$'
   faults:
     - kind: sync-wait
       has: '[)\]] [A-Za-z ]{3,40} waiting for [0-9A-F/]+$'

@@ -31,6 +31,8 @@ export const titleRulesBlock = ({ text, shortName, block }: ValueSchemas, patter
      * The first rule that matches a title gives the role. `candidate` is a replica without a connection to a primary.
      */
     roles: z.array(block({ role: roleSchema, has: pattern })).exactOptional(),
+    /** Matches a process that starts when the server becomes a primary, and whose age therefore dates a failover. */
+    primary: pattern.exactOptional(),
     /**
      * For replicas that are fed from an archive. The first group of `written` is the last segment that a primary has
      * archived, and that of `awaited` is the one for which a replica waits, both as hexadecimal numbers.
@@ -69,6 +71,8 @@ export const titleReadingSchema = z.object({
   invocation: z.string().optional(),
   role: roleSchema.optional(),
   fault: faultSchema.optional(),
+  /** When the process that the rule `primary` matches started, by our clock, ms. It may be a little earlier. */
+  primarySinceMs: z.number().optional(),
   /** The segments that the rule `archive` has found. */
   writtenSegment: z.string().optional(),
   awaitedSegment: z.string().optional(),

@@ -22,6 +22,7 @@ import type { Service, ServiceName } from '../../model/topology.ts';
 import { isInactive, isUp } from '../../model/unit-state.ts';
 import { lastRole } from '../health/membership.ts';
 import { joinSafety } from './bootstrap.ts';
+import { discardedWritesText } from './former-primary.ts';
 import { mayHaveReplicas, unreadNodesText, unseenMembersText } from './unseen-members.ts';
 
 /** A member's last answer may precede its stop by this many poll intervals, including their jitter. */
@@ -129,11 +130,16 @@ const safetyWithPrimary = (context: JoinContext, leaders: readonly InstanceState
     return unproved(
       `the primary of ${service} on ${staleLeader.node} started after ${node} had stopped, and may have less data: ${node} may then discard its own copy`,
     );
-  return member.replica?.hasDiverged
-    ? unproved(
-        `a replica of ${service} took over without the latest writes of ${node}, which discards them when it rejoins`,
-      )
-    : safe(`it follows the primary on ${primaries}`);
+  if (member.replica?.hasDiverged)
+    return unproved(
+      `a replica of ${service} took over without the latest writes of ${node}, which discards them when it rejoins`,
+    );
+  const [discardedWrites] = leaders.flatMap(
+    (leader) => discardedWritesText(cluster, member, role, leader) ?? [],
+  );
+  return discardedWrites === undefined
+    ? safe(`it follows the primary on ${primaries}`)
+    : unproved(discardedWrites);
 };
 
 /**

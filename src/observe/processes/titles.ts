@@ -32,7 +32,12 @@ export const titlesCommand = (watchedUnits: readonly { rules: Pick<TitleRules, '
   return ['ps', '-ww', '-o', 'pid,etimes,unit:100,args', '-C', [...programs].join(',')];
 };
 
-type Process = { readonly pid: string; readonly unit: string; readonly title: string };
+type Process = {
+  readonly pid: string;
+  readonly seconds: number;
+  readonly unit: string;
+  readonly title: string;
+};
 
 /**
  * Parses the output of `titlesCommand`. Leaves out processes younger than a second, because a refused standby briefly
@@ -40,9 +45,15 @@ type Process = { readonly pid: string; readonly unit: string; readonly title: st
  */
 const parseProcesses = (stdout: string): readonly Process[] =>
   linesOf(stdout).flatMap((line) => {
-    const [columns, pid = '', unit = ''] = /^ *(\d{1,9}) +[1-9]\d{0,11} (\S{1,100}) +/u.exec(line) ?? [];
+    const [columns, pid = '', seconds, unit = ''] =
+      /^ *(\d{1,9}) +([1-9]\d{0,11}) (\S{1,100}) +/u.exec(line) ?? [];
     return columns
-      ? { pid, unit, title: line.slice(columns.length, columns.length + TITLE_CHARS).trimEnd() }
+      ? {
+          pid,
+          seconds: Number(seconds),
+          unit,
+          title: line.slice(columns.length, columns.length + TITLE_CHARS).trimEnd(),
+        }
       : [];
   });
 
@@ -79,6 +90,23 @@ const segmentsIn = (processes: readonly Process[], { archive }: TitleRules) => {
     ...(written && { writtenSegment: written.capture }),
     ...(awaited && { awaitedSegment: awaited.capture }),
   };
+};
+
+/** Two readings of the start of one process differ by less than this, ms. */
+const START_JITTER_MS = 5000;
+
+/** Dates the server's promotion. The earlier result is kept where it fits, so that an unchanged reading stays equal. */
+const promotionIn = (
+  processes: readonly Process[],
+  { primary }: TitleRules,
+  previous: TitleReading | undefined,
+  nowMs: number,
+): Pick<TitleReading, 'primarySinceMs'> => {
+  const process = processes.find((one) => primary !== undefined && matchTitles([one], primary).length > 0);
+  if (process === undefined) return {};
+  const sinceMs = nowMs - 1000 * process.seconds;
+  const { primarySinceMs = sinceMs } = previous ?? {};
+  return { primarySinceMs: Math.abs(primarySinceMs - sinceMs) < START_JITTER_MS ? primarySinceMs : sinceMs };
 };
 
 /** A process whose title matches a pattern. `capture` is the pattern's first group. */
@@ -157,7 +185,15 @@ const applyRules = (
     const candidates = matchFaultRules(watchedUnit, processes, track);
     const fault = lastingFault(candidates, previous?.fault, nowMs);
     const role = rules.roles?.find(({ has }) => matchTitles(processes, has).length > 0)?.role;
-    const reading = { unit, invocation, ...segments, ...(role && { role }), ...(fault && { fault }) };
+    const promotion = promotionIn(processes, rules, previous, nowMs);
+    const reading = {
+      unit,
+      invocation,
+      ...segments,
+      ...promotion,
+      ...(role && { role }),
+      ...(fault && { fault }),
+    };
     return { reading, isMatched: candidates.length > 0 };
   });
   state.matchedSince = matchedSince;

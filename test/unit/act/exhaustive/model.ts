@@ -47,6 +47,10 @@ export type Group = {
    * may report that, or say nothing about it.
    */
   readonly synchronous?: 'reported' | 'unreported';
+  /** A `failover` group replaces no replica, so its writes wait for the first one. */
+  readonly isPaused?: true;
+  /** Only the first member of a `quorum` group has a vote. The others may report that they have none. */
+  readonly soleVoter?: 'reported' | 'unreported';
 };
 
 /**
@@ -103,8 +107,8 @@ const isStartedBy = (member: Member, operation?: Operation): boolean =>
   (operation === 'thaw' && member.condition === 'frozen');
 
 /** Whether a synchronous group completes its writes, after a failover if there is one. */
-const confirmsWrites = (kind: GroupKind, members: readonly Member[]): boolean =>
-  kind === 'failover'
+const confirmsWrites = ({ kind, isPaused }: Group, members: readonly Member[]): boolean =>
+  kind === 'failover' && !isPaused
     ? members.filter(participates).length >= 2
     : (['primary', 'replica'] as const).every((role) => {
         const first = members.find((member) => member.role === role);
@@ -113,6 +117,8 @@ const confirmsWrites = (kind: GroupKind, members: readonly Member[]): boolean =>
 
 const harmOfStops = (group: Group, during: readonly Member[], after: readonly Member[]) => {
   const { kind, members, synchronous } = group;
+  if (group.soleVoter)
+    return hasQuorum(members.slice(0, 1)) && !hasQuorum(during.slice(0, 1)) ? 'quorum lost' : undefined;
   if (kind === 'quorum' && hasQuorum(members) && !hasQuorum(during)) return 'quorum lost';
   // The members that remain elect one of themselves.
   if (
@@ -127,7 +133,7 @@ const harmOfStops = (group: Group, during: readonly Member[], after: readonly Me
     return 'last working instance lost';
   // A member that fails most requests may be restarted as a repair, but it is better than no member.
   if (serving.length > 0 && usableMembers(kind, after).length === 0) return 'last working instance lost';
-  return synchronous && confirmsWrites(kind, members) && !confirmsWrites(kind, during)
+  return synchronous && confirmsWrites(group, members) && !confirmsWrites(group, during)
     ? 'writes wait'
     : undefined;
 };
@@ -138,7 +144,8 @@ const harmOfStart = (kind: GroupKind, member: Member, operation: Operation, othe
   const keepsRole = kind === 'replicas' || operation === 'thaw';
   if (keepsRole && isWriter(member) && others.some((other) => isWriter(other) && respondsToClients(other)))
     return 'two primaries';
-  if (keepsRole && member.role === 'former primary') return 'data lost';
+  // Only an orderly stop sends the last writes to the replicas. A former primary discards the others when it rejoins.
+  if (member.role === 'former primary' && (keepsRole || member.condition !== 'stopped')) return 'data lost';
   return kind === 'failover' && !hasAllData(member) && !others.some(offersAllData) ? 'data lost' : undefined;
 };
 

@@ -56,6 +56,7 @@ const REPLICATION_CHECK = {
     ...ROLE_CHECK.fields,
     { name: 'position', role: 'position' },
     { name: 'replicas', role: 'replicas' },
+    { name: 'paused', role: 'no-takeover', equals: 'true' },
   ],
 };
 
@@ -69,8 +70,20 @@ const SERVICES: Readonly<Record<GroupKind, object>> = {
   replicas: { checks: [ROLE_CHECK], replication: 'async' },
 };
 
+/** These resemble OpenSearch, and what discovery writes for a Consul that does not tell its role. */
+const SOLE_VOTER_SERVICES = {
+  reported: {
+    checks: [
+      { ...PAGE_CHECK, fields: [{ name: 'votes', role: 'member-role', roles: { false: 'non-voter' } }] },
+    ],
+    quorum: {},
+  },
+  unreported: { checks: [PAGE_CHECK], quorum: { guess: true } },
+};
+
 /** Adds the field by which a primary reports that it commits synchronously, unless the group's check lacks it. */
-const serviceOf = (kind: GroupKind, { synchronous }: Group): object => {
+const serviceOf = (kind: GroupKind, { synchronous, soleVoter }: Group): object => {
+  if (soleVoter) return SOLE_VOTER_SERVICES[soleVoter];
   const check = { failover: REPLICATION_CHECK, replicas: ROLE_CHECK }[kind as string];
   if (check === undefined || synchronous === 'unreported') return SERVICES[kind];
   const fields = [...check.fields, { name: 'waits', role: 'info', synchronous: true }];
@@ -314,6 +327,8 @@ const probe = (group: Group, target: CheckTarget, atMs: number): ProbeResult => 
     position: source === undefined || participates(source) ? atMs : faultTimeOf(source),
     replicas: member.role === 'primary' ? replicas : 0,
     waits: group.synchronous !== undefined && member.role === 'primary',
+    paused: group.isPaused === true,
+    votes: member === members[0],
   });
 };
 

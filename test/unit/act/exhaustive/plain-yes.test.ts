@@ -141,6 +141,21 @@ describe.each<ConsoleOpened>(['before', 'after'])('in a console that was opened 
     },
   );
 
+  it('no plain yes stops the writes of a paused group', () => {
+    const groups = groupsOf('failover', isQuick ? 'after' : opened).map(
+      (group): Group => ({ ...group, synchronous: 'reported', isPaused: true }),
+    );
+    expectNoHarmOnPlainYes(groups, opened, 'writes wait');
+  });
+
+  it.each(['reported', 'unreported'] as const)(
+    'no plain yes stops the only voter, if votes are %s',
+    (soleVoter) => {
+      const groups = groupsOf('quorum', isQuick ? 'after' : opened).map((group) => ({ ...group, soleVoter }));
+      expectNoHarmOnPlainYes(groups, opened, 'quorum lost');
+    },
+  );
+
   it.each(['finished', 'failed'] as const)(
     'no plain yes repeats a container job that has %s',
     (containerJob) => {
@@ -205,6 +220,8 @@ describe('harmless actions', () => {
     ['reboot node', 'all', 'quorum', HEALTHY],
     ['rerun job', 'node01', 'replicas', REPLICATING],
     ['start member', 'node03', 'replicas', 'healthy primary, healthy replica, stopped replica'],
+    ['start member', 'node03', 'failover', 'healthy primary, healthy replica, failed replica'],
+    ['start member', 'node02', 'failover', 'healthy primary, stopped former primary, healthy replica'],
     ['start member', 'node01', 'failover', 'stopped primary, stopped replica, stopped replica'],
     ['bring-up node', 'node03', 'quorum', 'healthy, healthy, stopped'],
     ['reload member', 'all', 'stateless', HEALTHY],

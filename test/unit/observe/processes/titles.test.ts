@@ -168,3 +168,13 @@ test('a lock wait that blocks nobody else is not a fault', async () => {
   const singleWaiter = processListing('locks').replaceAll(/(?:INSERT|SELECT) waiting/gu, 'idle');
   expect(await faultsAfter(30, singleWaiter)).toEqual([undefined, undefined]);
 });
+
+test("dates the promotion of Patroni's primary by the age of its WAL writer", async () => {
+  const patroni = topologyFromYaml('{ name: t, services: [{ name: db, unit: patroni.service }] }');
+  const stdout = processListing('healthy').replaceAll('postgresql@17-main', 'patroni');
+  const run = async () => ({ ok: true, exitCode: 0, stdout, stderr: '' });
+  const clock = { ...systemClock, now: () => 100_000 };
+  const read = collectorOn(titlesCollector, { run }, { topology: patroni, clock });
+  const snapshot = { atMs: 0, units: [makeUnit('patroni')] };
+  expect(await read({ snapshot, cluster: AFTER_FIRST_READING })).toMatchObject([{ primarySinceMs: 87_000 }]);
+});
