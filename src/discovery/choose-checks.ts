@@ -160,7 +160,7 @@ const portsForProtocol = (
 
 /** Returns the checks of known software that some port serves. Of several with the same id, the first one counts. */
 const findKnownChecks = async (
-  software: KnownSoftware | undefined,
+  { software, hasGuessedPorts }: DraftService,
   ports: readonly number[],
   probe: SendProbe,
 ): Promise<readonly CheckDefinition[]> => {
@@ -168,7 +168,12 @@ const findKnownChecks = async (
   const matches: CheckDefinition[] = [];
   for (const check of software.checks) {
     if (matches.some(({ id }) => id === check.id) || software.examples?.includes(check.id)) continue;
-    const candidatePorts = portsForProtocol(protocolOf(check), ports, [...matches, ...software.checks]);
+    // Its own port may be open without being among the guessed ones, and another one would give a wrong answer.
+    const possiblePorts = hasGuessedPorts ? ports.filter((port) => port === check.port) : ports;
+    const candidatePorts = portsForProtocol(protocolOf(check), possiblePorts, [
+      ...matches,
+      ...software.checks,
+    ]);
     matches.push(...(await locateKnownCheck(check, candidatePorts, software, probe)));
   }
   return matches;
@@ -241,7 +246,7 @@ const choosePortChecks = async (
   const { name, software } = service;
   const ports = await session.findReachablePorts(portsToProbe(service, node));
   const unreachableChecks = unreachablePortChecks(service, node, session);
-  const knownChecks = await findKnownChecks(software, ports, session.probeOverRoute);
+  const knownChecks = await findKnownChecks(service, ports, session.probeOverRoute);
 
   // The kernel accepts connections for a program that hangs, so a TCP check would pass.
   const isHanging = session.timedOutPorts.size > 0 && !session.hasResponded;

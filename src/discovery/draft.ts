@@ -46,6 +46,8 @@ export type DraftService = {
   readonly respondingNodes?: readonly NodeName[];
   /** By node: the TCP ports on which the service listens, in ascending order. */
   readonly ports: ReadonlyMap<NodeName, readonly number[]>;
+  /** On every node, `ports` has only the open default ports of its software, because their owners are unknown. */
+  readonly hasGuessedPorts?: true;
   /** One member listens at a time, and the others are standbys. Known only together with the memory. */
   readonly takesTurns?: true;
   /** Only programs on its own node can reach these ports. */
@@ -237,6 +239,10 @@ const draftService = (unit: FoundUnit, context: DraftContext): DraftService => {
   const isGroupUnknown = group === undefined && reportedGroups !== undefined && !isEachStandalone;
   const peerPorts = traffic.peerPorts.get(id);
   const unwatchedPeers = peerPorts ? unwatchedPeersOf(unit, nodes, peerPorts) : [];
+  const ports = portsByNode(unit, nodes);
+  const hasGuessedPorts =
+    nodes.every(({ node, sockets }) => !ports.get(node)?.length || !sockets?.listeners) &&
+    ports.values().some(({ length }) => length > 0);
   return {
     id,
     name: names.get(id) ?? id,
@@ -245,7 +251,8 @@ const draftService = (unit: FoundUnit, context: DraftContext): DraftService => {
     ...(group !== undefined && { group }),
     ...(isGroupUnknown && { isGroupUnknown }),
     ...(isEachStandalone && { hasStandaloneMembers: true }),
-    ports: portsByNode(unit, nodes),
+    ports,
+    ...(hasGuessedPorts && { hasGuessedPorts }),
     localPorts: localPortsOf(nodes.flatMap(({ sockets }) => tcpListenersOf(id, sockets))),
     // A monitoring program does not depend on the services that it connects to.
     needs: known?.isMonitor ? new Map() : observedDependencies(id, context),

@@ -11,6 +11,7 @@ import { listenerLines, syntheticNode } from './synthetic-node.ts';
 it('tries the open default ports of known software where ss names no owners', () => {
   const { services } = draftOf(recordedShopNodes((text) => text.replaceAll(/ ?cgroup:\S+/gu, '')));
   const portsOf = (name: string) => services.find((service) => service.name === name)?.ports.get('node03');
+  expect(services.find(({ name }) => name === 'etcd')?.hasGuessedPorts).toBe(true);
   // This Redis has another port than the default.
   expect(['etcd', 'patroni', 'redis-server'].map(portsOf)).toEqual([[2379, 2380], [5432, 8008], []]);
 });

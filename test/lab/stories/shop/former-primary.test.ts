@@ -53,11 +53,11 @@ it('starts a crashed replica on a plain yes, but neither a command nor the fix s
   const operator = operatorWithoutConfig();
   const session = await operator.open(160, 40);
   await session.until(healthyPattern({ nodes: 3 }));
-  await session.until(/patroni .*3 of 3/iu);
+  await session.until(/patroni .*ok, primary/u);
   const [primary] = (await membersWithRole('Leader')) as [Node];
   await crash(primary);
   await untilReplaced(primary);
-  await session.until(new RegExp(`patroni .*leader (?!${primary})`, 'iu'));
+  await session.until(new RegExp(`patroni .*(?:leader|primary) (?!${primary})`, 'iu'));
   await session.press('F');
   await session.until((text) => unwrapText(text).includes(`patroni on ${primary} was the primary`));
   expect(operator.audit()).toEqual([]);
