@@ -78,7 +78,10 @@ export type MasterConnectionOptions = {
 
 export const createMasterConnection = ({ master, endpoint, clock, closing }: MasterConnectionOptions) => {
   const sessionLimit = createSessionLimit(clock);
-  const mux = createMux(endpoint.controlPath);
+  const mux = createMux(endpoint.controlPath, (fault) => {
+    master.kill({ ...NO_MASTER, detail: `the connection was given up: ${fault}` }, { isForced: true });
+    return master.ended;
+  });
   const variables = Object.entries({ ...endpoint.environment, ...SSH_ENVIRONMENT });
   /** The destinations whose last forward failed. */
   const failingDestinations = new Set<string>();
@@ -92,10 +95,10 @@ export const createMasterConnection = ({ master, endpoint, clock, closing }: Mas
     const masterExit = await waitAtMost(master.ended, MASTER_EXIT_DELAY_MS);
     return masterExit.kind === 'value' ? masterExit.value : undefined;
   };
-  void mux.ended.then(async (fault) => {
+  void mux.ended.then(async () => {
     // If the master is exiting, wait for it, so that its own error is the one reported.
-    if (fault === undefined) await masterFailure();
-    master.kill({ ...NO_MASTER, ...(fault && { detail: `the connection was given up: ${fault}` }) });
+    await masterFailure();
+    master.kill(NO_MASTER);
   });
 
   /** Starts a shell line in a session of its own. It counts as not started only if sshd has no session for it. */

@@ -38,8 +38,8 @@ export type Master = {
    * moment, the text may belong to another one.
    */
   readonly openFailure: () => string;
-  /** Ends the process; `ended` then resolves with `failure`. */
-  readonly kill: (failure: SshFailure) => void;
+  /** Ends the process; `ended` then resolves with `failure`. With `isForced`, it handles no further input. */
+  readonly kill: (failure: SshFailure, options?: { readonly isForced?: boolean }) => void;
 };
 
 export type MasterStart =
@@ -61,15 +61,25 @@ export type MasterOptions = {
 const INTERRUPTED: SshFailure = { kind: 'cancelled', detail: 'interrupted on the terminal', remedy: '' };
 
 /**
- * An ssh that prompts shares the terminal, and so gets its SIGHUP. A running action needs the connection to put its
- * server back, and nobody could log in again.
+ * Returns the start of the command that runs ssh. A logout sends SIGHUP and SIGTERM to every process of the session, but
+ * a running action needs the connection to put its server back, and nobody could log in again. ssh keeps ignoring the
+ * signals that are ignored at its start. A tunnel would inherit that, and could no longer be ended, so it gets only the
+ * protection that an ssh on the terminal needs.
  */
-const IGNORING_HANG_UP = ['sh', '-c', 'trap "" HUP; exec "$@"', 'sh'];
+const launcherOf = ({ endpoint, onLine }: MasterOptions): readonly string[] => {
+  const signals = endpoint.hasTunnel ? onLine && 'HUP' : 'HUP TERM';
+  return signals === undefined ? [] : ['sh', '-c', `trap "" ${signals}; exec "$@"`, 'sh'];
+};
+/** ssh disconnects cleanly on this signal too. */
+const END_SIGNAL = 'SIGINT';
+/** The exit codes of the shell for a program that cannot be executed, or is missing. */
+const NOT_RUN_EXIT_CODES = [126, 127];
 
 /** Starts ssh and collects its messages. Does not wait for the login. */
-const spawnMaster = async ({ argv, endpoint, onLine }: MasterOptions) => {
+const spawnMaster = async (options: MasterOptions) => {
+  const { argv, endpoint, onLine } = options;
   const execa = await execaInTurn();
-  const [file = 'ssh', ...args] = [...(onLine ? IGNORING_HANG_UP : []), 'ssh', ...argv];
+  const [file = 'ssh', ...args] = [...launcherOf(options), 'ssh', ...argv];
   const child = execa(file, args, {
     stdin: 'ignore',
     stdout: 'ignore',
@@ -78,6 +88,7 @@ const spawnMaster = async ({ argv, endpoint, onLine }: MasterOptions) => {
     reject: false,
     env: { ...SSH_ENVIRONMENT, ...(onLine ? {} : unattendedEnvironment(endpoint)) },
     ...(onLine ? {} : DETACHED),
+    killSignal: END_SIGNAL,
     forceKillAfterDelay: KILL_AFTER_MS,
   });
   killOnExit(child, child);
@@ -87,11 +98,12 @@ const spawnMaster = async ({ argv, endpoint, onLine }: MasterOptions) => {
   let isLoggedIn = false;
   let hasServerResponded = false;
   let reason: SshFailure | undefined;
+  let exitCode: number | null = null;
   let exitSignal: NodeJS.Signals | null = null;
-  const kill: Master['kill'] = (failure) => {
+  const kill: Master['kill'] = (failure, { isForced } = {}) => {
     reason ??= failure;
     // After the login, the ProxyCommand must stay alive to pass on ssh's disconnect message.
-    if (isLoggedIn) child.kill();
+    if (isLoggedIn) child.kill(isForced ? 'SIGKILL' : END_SIGNAL);
     else endSsh(child);
   };
   child.stderr.setEncoding('utf8');
@@ -110,7 +122,8 @@ const spawnMaster = async ({ argv, endpoint, onLine }: MasterOptions) => {
   });
   // Waits for the end of the process, not of the pipe: a ProxyCommand that outlives ssh keeps the pipe open.
   const exited = new Promise<void>((resolve) => {
-    child.nodeChildProcess.once('exit', (_code, signal) => {
+    child.nodeChildProcess.once('exit', (code, signal) => {
+      exitCode = code;
       exitSignal = signal;
       setTimeout(resolve, LAST_OUTPUT_MS);
     });
@@ -120,6 +133,7 @@ const spawnMaster = async ({ argv, endpoint, onLine }: MasterOptions) => {
     child.stderr.destroy();
     if (result?.code === 'ENOENT' || result?.code === 'EACCES')
       return noClientFailure(result.originalMessage ?? '');
+    if (!isLoggedIn && NOT_RUN_EXIT_CODES.includes(exitCode ?? 0)) return noClientFailure(errorText.trim());
     if (exitSignal === 'SIGINT') return reason ?? INTERRUPTED;
     const { sshOutput, banner } = splitBanner(errorText, reason === undefined);
     const failure = reason ?? classifyConnection(withJumpReason(sshOutput, endpoint));

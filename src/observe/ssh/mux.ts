@@ -236,8 +236,12 @@ const createChannel = (send: Send, { type, requests = [] }: ChannelOpenRequest) 
   };
 };
 
-/** Connects to the master. The mux ends with the master or at the first protocol violation. Never throws. */
-export const createMux = (controlPath: string) => {
+/**
+ * Connects to the master. The mux ends with the master. At the first protocol violation it calls `endMaster`, and
+ * closes its socket only once that has resolved: before OpenSSH 10.7, a master writes to freed memory if its client
+ * vanishes while the node keeps sending. Never throws.
+ */
+export const createMux = (controlPath: string, endMaster: (fault: string) => Promise<unknown>) => {
   const socket = connect(controlPath).on('error', () => {});
   const channels = new Map<number, ReturnType<typeof createChannel>>();
   const expectedGreetings: number[] = [MUX.hello, MUX.proxyReply];
@@ -266,6 +270,7 @@ export const createMux = (controlPath: string) => {
       throw new RangeError('the node does not keep up');
   };
   socket.on('data', (chunk: Buffer) => {
+    if (fault !== undefined) return;
     unparsed = unparsed.length === 0 ? chunk : Buffer.concat([unparsed, chunk]);
     try {
       while (unparsed.length >= 4) {
@@ -279,14 +284,14 @@ export const createMux = (controlPath: string) => {
     } catch (error) {
       if (!(error instanceof RangeError)) throw error;
       fault = error.message;
-      socket.destroy();
+      void endMaster(fault).then(() => socket.destroy());
     }
   });
 
   return {
     open: (request: ChannelOpenRequest): Channel => {
       const { channel, ...controls } = createChannel(send, request);
-      if (socket.destroyed) controls.handleDisconnect();
+      if (socket.destroyed || fault !== undefined) controls.handleDisconnect();
       else if (request.isOverLimit) controls.end({ refusal: { code: 0, description: '' } });
       else {
         lastId = (lastId + 1) >>> 0;

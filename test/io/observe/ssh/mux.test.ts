@@ -215,7 +215,7 @@ describe('a socket that breaks the protocol', () => {
     ).listen(path);
     onTestFinished(() => void server.close());
     await once(server, 'listening');
-    const mux = createMux(path);
+    const mux = createMux(path, async () => {});
     return { mux, channel: mux.open({ type: 'session' }) };
   };
 
@@ -239,6 +239,27 @@ describe('a socket that breaks the protocol', () => {
       expect(await mux.open({ type: 'session' }).ended).toEqual({});
     },
   );
+
+  it('the socket stays open after a violation until the master has ended', async () => {
+    const path = join(tempDirectory(), 'socket');
+    const server = createServer().listen(path);
+    onTestFinished(() => void server.close());
+    const [askedToEnd, masterEnd] = [Promise.withResolvers<string>(), Promise.withResolvers<void>()];
+    const mux = createMux(path, (fault) => {
+      askedToEnd.resolve(fault);
+      return masterEnd.promise;
+    });
+    const [socket] = await once(server, 'connection');
+    socket
+      .on('error', () => {})
+      .resume()
+      .write(Buffer.concat([...GREETING, u32(2 ** 31)]));
+    expect(await askedToEnd.promise).toBe('a message is too long');
+    // This is more than the kernel buffers, so the write ends only if the client is still reading.
+    expect(await new Promise((resolve) => socket.write(Buffer.alloc(8 * MIB), resolve))).toBeFalsy();
+    masterEnd.resolve();
+    await mux.ended;
+  });
 
   it('an exit code that arrives before the control socket closes unexpectedly is returned as the result of the command', async () => {
     const exit = message(CHANNEL.request, lengthPrefixed(Buffer.from('exit-status')), Buffer.of(0), u32(3));
