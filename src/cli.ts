@@ -50,12 +50,29 @@ const SIGTERM = 15;
 /** The exit code to use when the reader of stdout closes the pipe. */
 let brokenPipeCode = 0;
 
-/** Resolved by SIGINT and SIGTERM, but not by the loss of the terminal. */
+/** Resolved by SIGINT and a second SIGTERM, but not by the loss of the terminal. */
 const termination = Promise.withResolvers<void>();
 const terminate = (signal: number): void => {
   stopCommand(SIGNAL_EXIT_BASE + signal);
   termination.resolve();
 };
+
+/** timeout(1) signals its command and then its process group, and npm forwards a signal. That is one request, ms. */
+const SAME_SIGTERM_MS = 1000;
+let firstSigtermMs: number | undefined;
+/** A logout and a cancelled CI job send SIGTERM, so the first one lets the running step put its server back. */
+const handleSigterm = (): void => {
+  firstSigtermMs ??= performance.now();
+  if (performance.now() - firstSigtermMs > SAME_SIGTERM_MS) terminate(SIGTERM);
+  else stopCommand(SIGNAL_EXIT_BASE + SIGTERM);
+};
+const explainDelay = (): void => {
+  if (firstSigtermMs !== undefined)
+    process.stderr.write(
+      'plasmatop: the running step finishes first; a second SIGTERM or Ctrl-C exits now\n',
+    );
+};
+
 /** The work that the command has asked to finish before the process exits. */
 let lastWork: Promise<unknown> = Promise.resolve();
 
@@ -72,7 +89,7 @@ const begin: ProcessAccess['begin'] = (command) => {
   // The caller has not read the result: what follows `wait | head` must not take exit code 0 for success.
   if (command.reportsByExitCode) brokenPipeCode = SIGNAL_EXIT_BASE + SIGPIPE;
   process.on('SIGINT', handleInterrupt);
-  process.on('SIGTERM', () => terminate(SIGTERM));
+  process.on('SIGTERM', handleSigterm);
   process.on('SIGHUP', () => stopCommand(SIGNAL_EXIT_BASE + SIGHUP));
   return {
     ...environment,
@@ -82,7 +99,9 @@ const begin: ProcessAccess['begin'] = (command) => {
     stopped: stopController.signal,
     finishBeforeExit: async (work) => {
       lastWork = Promise.race([work, termination.promise]);
+      const explanation = setTimeout(explainDelay, SAME_SIGTERM_MS);
       await lastWork;
+      clearTimeout(explanation);
     },
     setCrashHandler: (handler) => {
       onCrash = handler ?? crash;

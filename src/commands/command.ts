@@ -29,8 +29,8 @@ export type CommandContext<
   /** Aborted by the first SIGINT, SIGTERM or SIGHUP. */
   readonly stopped: AbortSignal;
   /**
-   * Waits for `work` although the terminal or the pipe is gone. Resolves at once after a SIGINT or SIGTERM, because
-   * somebody then wants the command to end now.
+   * Waits for `work` although the terminal or the pipe is gone. Resolves at once after a SIGINT or a second SIGTERM,
+   * because somebody then wants the command to end now.
    */
   readonly finishBeforeExit: (work: Promise<unknown>) => Promise<void>;
   /** Passes uncaught errors to `handler`. Undefined restores the default, which prints the error and exits. */

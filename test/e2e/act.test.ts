@@ -6,7 +6,7 @@ import { waitFor } from '../helpers/wait-for.ts';
 import { EXIT } from '../sim/harness/exit-codes.ts';
 import { type DemoCluster, startDemoCluster } from './demo-cluster.ts';
 import { launch } from './driver.ts';
-import { sshClientsOf } from './processes.ts';
+import { sshClientsOf, sshMastersOf } from './processes.ts';
 
 const CTRL_D = '\u0004';
 
@@ -41,17 +41,46 @@ it('restart ignores input typed before its prompt, sends nothing on Ctrl-C or Ct
 it.each([
   ['SIGINT', EXIT.sigint],
   ['SIGTERM', EXIT.sigterm],
-])('restart exits on %s, lets the systemd job continue, and leaves no ssh process', async (signal, code) => {
+])(
+  'restart exits on SIGINT or a second SIGTERM (%s), lets the systemd job continue, and leaves no ssh process',
+  async (signal, code) => {
+    const cluster = await startCluster();
+    // The step waits until every service of the node is healthy, so that its run does not end.
+    await cluster.ssh('node02', 'sudo systemctl stop novanet');
+    const session = launchRestart(cluster, 'cluster-health-check@node02', '--yes');
+    await session.until(/node02 +watching/u);
+    session.kill(signal);
+    if (signal === 'SIGTERM') {
+      await session.until(/the running step finishes first/u);
+      session.kill(signal);
+    }
+    expect((await session.exited).code).toBe(code);
+    expect(session.text()).toMatch(/cancelled after .*the node continues what was sent/u);
+    expect(await sshClientsOf(session.pid)).toEqual([]);
+    expect(await cluster.audit()).toMatchObject([{ phase: 'intent' }, { outcome: 'cancelled' }]);
+  },
+);
+
+it.each([
+  ['a cancelled job', ['SIGTERM']],
+  ['a logout', ['SIGTERM', 'SIGHUP']],
+])('the running step of a restart finishes after %s, whose signals reach ssh too', async (_, signals) => {
   const cluster = await startCluster();
-  // The step waits until every service of the node is healthy, so that its run does not end.
-  await cluster.ssh('node02', 'sudo systemctl stop novanet');
-  const session = launchRestart(cluster, 'cluster-health-check@node02', '--yes');
-  await session.until(/node02 +watching/u);
-  session.kill(signal);
-  expect((await session.exited).code).toBe(code);
-  expect(session.text()).toMatch(/cancelled after .*the node continues what was sent/u);
+  const session = launchRestart(cluster, 'fiberlb', '--rolling', '--yes', '--canary', '5s');
+  await session.until(/node01 +watching/u);
+  const masters = await sshMastersOf(session.pid);
+  for (const pid of [session.pid, ...masters.map((line) => Number.parseInt(line, 10))])
+    for (const signal of signals) process.kill(pid, signal);
+  await session.until(/the running step finishes first/u);
+  expect(await sshMastersOf(session.pid)).toEqual(masters);
+  expect([EXIT.sigterm, EXIT.sighup]).toContain((await session.exited).code);
+  expect(await cluster.audit()).toMatchObject([
+    {},
+    { phase: 'intent' },
+    { outcome: 'succeeded' },
+    { interrupted: true },
+  ]);
   expect(await sshClientsOf(session.pid)).toEqual([]);
-  expect(await cluster.audit()).toMatchObject([{ phase: 'intent' }, { outcome: 'cancelled' }]);
 });
 
 const STOP_OUTPUT = '\u0013';

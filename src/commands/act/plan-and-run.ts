@@ -8,6 +8,7 @@ import { concurrentActionsSentence, riskSentence } from '../../act/plan/risk.ts'
 import type { App } from '../../app/app.ts';
 import { shouldCheckRights } from '../../app/polling.ts';
 import { isLagUndecided } from '../../diagnose/health/replication.ts';
+import { untilAborted } from '../../lib/pause.ts';
 import { writeWithoutBlocking } from '../../lib/terminal-output.ts';
 import type { Action, ActionOutcome } from '../../model/action.ts';
 import { targetShortName } from '../../model/actions/action-name.ts';
@@ -238,7 +239,7 @@ export const planAndRun = async (
   const result = await executePlan(app, plan, actionRequest, context);
   stopReporting();
   const code = finish({ ...result, afterMs: clock.monotonic() - startedMs });
-  await context.finishBeforeExit(terminal.flushed());
+  await context.finishBeforeExit(Promise.race([terminal.flushed(), untilAborted(stopped)]));
   return code;
 };
 
@@ -274,8 +275,8 @@ const resultOf = (rollout: Rollout, isAborted: boolean): ActionCommandResult => 
 };
 
 /**
- * Runs the plan. A signal or `timeoutMs` ends only the watching; the node continues with what was sent. After a hang-up,
- * the running step finishes first.
+ * Runs the plan. SIGINT or `timeoutMs` ends only the watching; the node continues with what was sent. After a hang-up
+ * or the first SIGTERM, the running step finishes first.
  */
 const executePlan = async (
   { rollouts, runner, finishRunningSteps }: App,

@@ -160,7 +160,7 @@ export const simulate = ({
     });
     /** Ends the program as SIGHUP does. It goes on while the test lets time pass. */
     const hangUp = (): void => stopping.abort();
-    /** Ends the program as SIGTERM does, and resolves with its exit code. */
+    /** Ends the program as SIGINT does, and resolves with its exit code. */
     const stop = (): Promise<number> => {
       hangUp();
       termination.resolve();
