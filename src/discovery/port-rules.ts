@@ -17,11 +17,25 @@ export const mayLeadToMariadb = (unit: FoundUnit | undefined, port: number): boo
     .flatMap(({ backends }) => backends.flatMap(({ servers }) => servers))
     .some((server) => server.port === MARIADB_PORT);
 
-/** The registered ports of FTP, ssh, mail, DNS, RPC, LDAP, SMB, NFS, databases and brokers. They never get HTTP. */
-export const NON_HTTP_PORTS: ReadonlySet<number> = new Set([
-  21, 22, 24, 25, 53, 110, 111, 143, 389, 445, 465, 587, 636, 993, 995, 1883, 2049, 5432, 5672, 6379, 11211,
-  25672,
-]);
+/**
+ * The well-known ports of other protocols, which never get HTTP unless a web server's configuration or the description
+ * of a known program says so. A port that web applications often borrow, such as 5000 or 9000, is not listed.
+ */
+const PORTS_BY_PROTOCOL: Readonly<Record<string, readonly number[]>> = {
+  logins: [22, 23, 512, 513, 3389, 5900],
+  mail: [24, 25, 106, 110, 119, 143, 465, 563, 587, 783, 993, 995, 4190],
+  kerberos: [88, 464, 543, 544, 749, 754],
+  directories: [49, 113, 389, 636, 1812, 1813, 3268, 3269],
+  names: [43, 53, 853, 953, 5353, 5355],
+  files: [20, 21, 111, 135, 137, 139, 445, 515, 548, 873, 988, 989, 990, 2049, 3260, 3690, 9418, 20048],
+  storage: [3300, 6789, 24007],
+  network: [179, 199, 647, 847, 1194, 1723, 4460, 5060, 5061],
+  monitoring: [514, 601, 2003, 4949, 5666, 6514, 10050, 10051],
+  databases: [1433, 1521, 3306, 5432, 6379, 6432, 9042, 11211, 16379, 26379, 27017],
+  brokers: [1883, 4222, 4369, 5222, 5269, 5671, 5672, 6667, 8883, 9092, 25672, 61613, 61616],
+  clusters: [2181, 2888, 3888, 6641, 6642, 6817, 6818, 6819],
+};
+export const NON_HTTP_PORTS: ReadonlySet<number> = new Set(Object.values(PORTS_BY_PROTOCOL).flat());
 
 /** The start of Linux's ephemeral port range. A program gets a different one of these ports at each start. */
 export const FIRST_EPHEMERAL_PORT = 32_768;

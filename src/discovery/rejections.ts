@@ -6,7 +6,7 @@
  * A request is withheld for the first of these reasons that applies:
  * 1. It is plain HTTP, and the unit's configuration says that the port uses TLS.
  * 2. The program has no known checks, and the protocol test rules the request out (`substituteResult`).
- * 3. The same request was rejected recently (`savedRejection`).
+ * 3. The same request was rejected recently, or has shown that the port has another protocol (`savedRejection`).
  * 4. A program that answers empty requests does not do so in HTTP on an unusual port (`probeIfHttp`).
  */
 
@@ -32,6 +32,8 @@ const MAX_FILE_KIB = 16 * 1024;
 
 /** A service may change without a restart. So a request is repeated after a pause, which grows with each rejection. */
 const PAUSE = { minMs: 15 * 60_000, factor: 4, maxMs: 86_400_000 };
+/** A port keeps its protocol, so that is remembered for as long as the services are. */
+const PROTOCOL_MS = 30 * 86_400_000;
 /** The result that stands in for a request that was withheld. */
 const NOT_SENT = {
   ok: false,
@@ -84,6 +86,12 @@ const ruledOutBy = (result: ProbeResult): readonly string[] => {
   return isPlainText ? ['http', 'https'] : ['http'];
 };
 
+/** Whether a request in HTTP or TLS has got an answer that is neither, or has been dropped. */
+const showsOtherProtocol = ({ spec, greetingMs }: CheckTarget, result: ProbeResult): boolean => {
+  if (greetingMs !== undefined) return ruledOutBy(result).length > 0;
+  return spec.kind.startsWith('http') && !result.ok && ['protocol', 'no-tls'].includes(result.failure.kind);
+};
+
 /** Sends these lines to the port of a target, and reads until the service closes the connection. */
 const sendLines = (probe: Probe, target: CheckTarget, send: readonly string[], signal: AbortSignal) =>
   probe(
@@ -116,7 +124,8 @@ const ignoresHttp = async (probe: Probe, target: CheckTarget, first: ProbeResult
 
 /**
  * Returns a `probe` for a port of `unit`, which gives the remembered result instead of repeating a rejected request. A
- * restart of the unit or a change of `settings` makes it a new request. An invalid `file` counts as empty.
+ * restart of the unit or a change of `settings` makes it a new request, unless the port has answered in another
+ * protocol. An invalid `file` counts as empty.
  */
 export const skipRejected = (probe: Probe, file: string, now: () => number, settings: () => unknown) => {
   const content = readSafeText(file, ONLY_SELF_AND_ROOT, MAX_FILE_KIB);
@@ -126,18 +135,23 @@ export const skipRejected = (probe: Probe, file: string, now: () => number, sett
     const request = [target, unit?.unit, unit?.readyUs, settings()];
     return hash('sha256', inspect(request, { depth: null, maxStringLength: null }));
   };
-  const savedRejection = (target: CheckTarget, unit: FoundUnit | undefined): ProbeResult | undefined => {
-    const rejection = rejections.get(keyOf(target, unit));
-    return rejection && rejection.firstMs <= now() && now() < rejection.untilMs
-      ? rejection.result
-      : undefined;
-  };
+  /** The key of what holds for a port in every run of its program, for a service's check and an entry point alike. */
+  const portKeyOf = (
+    { node, holder = node, port, spec, greetingMs }: CheckTarget,
+    unit: FoundUnit | undefined,
+  ): string =>
+    hash('sha256', JSON.stringify([holder, port, spec.kind, greetingMs, unit?.unit, unit?.program]));
+  const savedRejection = (target: CheckTarget, unit: FoundUnit | undefined): ProbeResult | undefined =>
+    [keyOf(target, unit), portKeyOf(target, unit)]
+      .flatMap((key) => rejections.get(key) ?? [])
+      .find(({ firstMs, untilMs }) => firstMs <= now() && now() < untilMs)?.result;
 
-  const saveRejection = (key: string, result: ProbeResult, earlierFirstMs = Infinity): void => {
-    const firstMs = Math.min(now(), earlierFirstMs);
-    // Repeated failed logins look like an attack, and a port keeps its protocol. Both get the longest pause at once.
+  const saveRejection = (key: string, result: ProbeResult, fixedPauseMs: number | undefined): void => {
+    const firstMs = Math.min(now(), rejections.get(key)?.firstMs ?? Infinity);
+    // Repeated failed logins look like an attack, so they get the longest pause at once.
     const minPauseMs = result.response?.kind === 'text' ? PAUSE.maxMs : PAUSE.minMs;
-    const pauseMs = Math.min(PAUSE.maxMs, Math.max(minPauseMs, PAUSE.factor * (now() - firstMs)));
+    const pauseMs =
+      fixedPauseMs ?? Math.min(PAUSE.maxMs, Math.max(minPauseMs, PAUSE.factor * (now() - firstMs)));
     rejections.set(key, { result, firstMs, untilMs: now() + pauseMs });
     for (const [oldKey, { untilMs }] of rejections)
       if (now() - untilMs > PAUSE.maxMs) rejections.delete(oldKey);
@@ -147,8 +161,6 @@ export const skipRejected = (probe: Probe, file: string, now: () => number, sett
   const send = async (target: CheckTarget, signal: AbortSignal, unit?: FoundUnit): Promise<ProbeResult> => {
     const earlier = savedRejection(target, unit);
     if (earlier !== undefined) return earlier;
-    const key = keyOf(target, unit);
-    const rejection = rejections.get(key);
     const software = unit && knownSoftware(unit.unit, unit.program);
     const isUsualPort = software?.checks.some((check) => check.port === target.port) === true;
     const mayNotBeHttp =
@@ -158,7 +170,16 @@ export const skipRejected = (probe: Probe, file: string, now: () => number, sett
     // Only a protocol test has `greetingMs`. Its answer is saved like a rejection, so that the test is not repeated.
     const isProtocolTestDone = target.greetingMs !== undefined && result.ok;
     const mustNotRepeat = isIgnored || isProtocolTestDone || isRejection(result, isUsualPort);
-    if (!signal.aborted && mustNotRepeat) saveRejection(key, result, rejection?.firstMs);
+    if (signal.aborted || !mustNotRepeat) return result;
+    const isOtherProtocol = !isUsualPort && (isIgnored || showsOtherProtocol(target, result));
+    // A web server may drop connections while it starts or is broken, so only an answer is believed after a restart.
+    const hasAnswered = isOtherProtocol && isProtocolTestDone;
+    const isLasting = hasAnswered || (isOtherProtocol && !unit?.hasJustStarted);
+    saveRejection(
+      (hasAnswered ? portKeyOf : keyOf)(target, unit),
+      result,
+      isLasting ? PROTOCOL_MS : undefined,
+    );
     return result;
   };
 

@@ -33,14 +33,20 @@ const discoveryFor = (name: string, ports: readonly number[], known = knownSoftw
   const contacted = new Set<number>();
   const [templateService] = draftOf(recordedShopNodes()).services;
   if (templateService === undefined) throw new Error('the shop has no services');
-  const start = async ({ nowMs = 0, readyUs = 1, password = '', timeoutMs = 30_000 } = {}) => {
+  const start = async ({ nowMs = 0, readyUs = 1, password = '', timeoutMs = 30_000, isNew = false } = {}) => {
     const prober = createProber({
       tls: { insecure: false },
       timeoutMs,
       clock: systemClock,
       random: Math.random,
     });
-    const unit = { ...templateService.unit, unit: name, program: '', readyUs };
+    const unit = {
+      ...templateService.unit,
+      unit: name,
+      program: '',
+      readyUs,
+      hasJustStarted: isNew || undefined,
+    };
     const probeUnlessRejected = skipRejected(
       prober.probe,
       file,
@@ -165,6 +171,45 @@ it('sends one line without headers, and no TLS, to a program that answers in ano
   expect([await start(), await start({ nowMs: 60 * MINUTE_MS })]).toEqual([['tcp'], ['tcp']]);
   expect(requests).toEqual(['GET /no-such-page-of-plasmatop HTTP/1.0\r\n\r\n']);
 });
+
+const WEEK_MS = 7 * 24 * 60 * MINUTE_MS;
+
+it('does not ask a port that has answered in another protocol again, not even after a restart', async () => {
+  const { port, requests } = await startRecordingServer((socket) => socket.end('UNKNOWN_COMMAND\r\n'));
+  const { start } = discoveryFor('queue.service', [port]);
+  await start();
+  await start({ nowMs: WEEK_MS, readyUs: 2 });
+  expect(requests).toHaveLength(1);
+});
+
+it.each([
+  ['never again during its run', {}, {}, 0],
+  ['again after its restart', {}, { readyUs: 2 }, 2],
+  ['again if it had only just started', { isNew: true }, {}, 2],
+])('asks a program that has dropped the requests %s', async (_, first, second, count) => {
+  const { port, requests } = await startRecordingServer((socket) => socket.end());
+  const { start } = discoveryFor('store.service', [port]);
+  await start(first);
+  requests.length = 0;
+  await start({ nowMs: WEEK_MS, ...second });
+  expect(requests).toHaveLength(count);
+});
+
+it.each([88, 139, 445, 464, 389, 3268, 25, 4190])(
+  'sends no request to the well-known port %d',
+  async (port) => {
+    const kinds = new Set<string>();
+    const probe: Prober['probe'] = async ({ spec }) => {
+      kinds.add(spec.kind);
+      return { ok: true, atMs: 0, phases: { totalMs: 1 }, response: { kind: 'tcp' } };
+    };
+    const [template] = draftOf(recordedShopNodes()).services;
+    if (template === undefined) throw new Error('the shop has no services');
+    const service = { ...template, software: undefined, ports: new Map([['a', [port]]]), peerPorts: [] };
+    await chooseChecks(service, { node: 'a', host: '127.0.0.1' }, { probe, close: async () => {} }, signal);
+    expect([...kinds]).toEqual(['tcp']);
+  },
+);
 
 it('sends nothing to a server that sends a greeting first', async () => {
   const received: Buffer[] = [];
