@@ -1,6 +1,7 @@
 /** Runs the command that the arguments name and returns its exit code. Signals, streams and the exit are passed in. */
 
 import { resolve } from 'node:path';
+import { collectFailedWrites } from '../lib/full-disk.ts';
 import { withClusterFlags } from '../model/text/shell-quote.ts';
 import { type Command, type CommandContext, clusterFlagsOf, exitCode, Refusal } from './command.ts';
 import { type Invocation, parseCommandLine } from './command-line/parse.ts';
@@ -34,7 +35,13 @@ const runCommand = async (
   const { takesFleet } = command;
   const context = { ...access.begin(command), flags, args, takesFleet } as CommandContext;
   const file = context.flags['debug-log'];
-  const run = () => catchRefusal(access, () => command.run(context), clusterFlagsOf(context));
+  const run = async (): Promise<number> => {
+    using failedWrites = collectFailedWrites();
+    const code = await catchRefusal(access, () => command.run(context), clusterFlagsOf(context));
+    for (const folder of new Set(failedWrites.failures.values().map((failure) => failure.folder)))
+      access.stderr.write(`plasmatop: this host's disk is full, so nothing was saved in ${folder}\n`);
+    return code;
+  };
   if (file === undefined) return run();
   const { withDebugLog } = await import('./debug-log.ts');
   const log = { file: resolve(context.cwd, file), now: () => context.clock.now() };

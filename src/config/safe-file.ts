@@ -14,7 +14,8 @@ import {
   statSync,
   writeFileSync,
 } from 'node:fs';
-import { dirname, isAbsolute, join } from 'node:path';
+import { basename, dirname, isAbsolute, join } from 'node:path';
+import { reportWrite } from '../lib/full-disk.ts';
 import { checkReadable, type FileReadFailure, readText } from './read-text.ts';
 import type { Report } from './topology/parse-yaml.ts';
 
@@ -234,7 +235,9 @@ export const saveState = (file: string, value: object): void => {
     } finally {
       rmSync(temporaryFile, { force: true });
     }
-  } catch {
+    reportWrite(dirname(file), basename(file));
+  } catch (error) {
     // A full or read-only home directory must not end the console.
+    reportWrite(dirname(file), basename(file), error);
   }
 };

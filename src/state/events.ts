@@ -41,6 +41,7 @@ type RecordedMoment = Pick<
 type LoadedField =
   | 'journals'
   | 'earlierIncident'
+  | 'fullDisk'
   | 'earlierActions'
   | 'manualActions'
   | 'interrupted'

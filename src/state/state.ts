@@ -333,6 +333,8 @@ export type AppState = DisplayedData & {
   readonly manualActions: readonly OperatorAction[];
   /** The last incident before the console was opened, until the operator has looked at the past. */
   readonly earlierIncident: EndedIncident | undefined;
+  /** The note for the operator while a folder with the console's own files is full. */
+  readonly fullDisk?: string | undefined;
   /** In the past: what changed soon after the shown moment, newest first. */
   readonly laterEvents: readonly ClusterEvent[];
   /** The operators' actions in that time, oldest first. */

@@ -34,6 +34,7 @@ import { ignoresConsoleLoad } from '../live.ts';
 import { droppingWriter } from '../print.ts';
 import { diagnosisText } from '../status/text.ts';
 import { foregroundEffectHandlers } from './foreground-effects.ts';
+import { showFullFolders } from './full-folders.ts';
 import { createHistoryBrowser } from './history-browser.ts';
 import { startAlerts } from './notify.ts';
 import { recordConsole } from './record.ts';
@@ -76,7 +77,10 @@ const runAsStream = async (
   const write = droppingWriter(stdout, stdout);
   const report = (text: string): void => write(timedLine(clock.now(), 'configuration', text));
   let lastStatus: ConfigStatus | undefined;
-  const unsubscribe = app.store.subscribe(({ events, cluster, config }) => {
+  let lastFullDisk: string | undefined;
+  const unsubscribe = app.store.subscribe(({ events, cluster, config, fullDisk }) => {
+    if (fullDisk !== lastFullDisk) write(timedLine(clock.now(), 'disk', fullDisk ?? 'there is space again'));
+    lastFullDisk = fullDisk;
     if (config !== lastStatus) {
       if (config?.kind === 'bad') report(invalidConfigText(config));
       else if (lastStatus?.kind === 'bad') report('the error in the file is fixed');
@@ -156,6 +160,7 @@ export const runConsole = async (
     promptPassword: async (prompt) => passwordPrompt.read?.(prompt),
   });
   const stopAlerts = startAlerts(app, context);
+  const stopWatchingDisk = source === 'past' ? undefined : showFullFolders(app, context);
   writeWithoutBlocking(stdout);
   try {
     if (!stdin.isTTY || !stdout.isTTY) return await runAsStream(app, context, startUpdater);
@@ -169,6 +174,7 @@ export const runConsole = async (
     return await runAsStream(app, context, startUpdater);
   } finally {
     stopAlerts();
+    stopWatchingDisk?.();
     for (const { plan, message } of await app.stop()) {
       stderr.write(`plasmatop: ${actionName(plan)}: ${message}\n`);
     }

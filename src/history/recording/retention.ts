@@ -6,11 +6,10 @@ import { mkdir, readdir, stat, statfs, unlink } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { Clock } from '../../lib/clock.ts';
 import { codeOf } from '../../lib/error-code.ts';
+import { ENOUGH_BYTES } from '../../lib/full-disk.ts';
 import { type RecordingFile, recordedFiles } from './format.ts';
 
 const HOUR_MS = 3_600_000;
-/** The free bytes needed to resume on a full disk, enough for some minutes. `deleteOldest` frees twice as many. */
-const MIN_FREE_BYTES = 1_000_000;
 
 export type Limits = { readonly hours: number; readonly bytes: number };
 
@@ -72,13 +71,11 @@ export const prune = async (
   }
 };
 
-export const isFullDisk = (error: unknown): boolean => ['ENOSPC', 'EDQUOT'].includes(codeOf(error));
-
 /** Makes room by deleting the oldest files, but none of the last hour. False if that frees nothing. */
 export const deleteOldest = async (directory: string, clock: Clock): Promise<boolean> => {
   let freedBytes = 0;
   for (const { path, size, mtimeMs } of (await listWithSizes(directory)).toReversed()) {
-    if (freedBytes >= 2 * MIN_FREE_BYTES || Math.abs(clock.now() - mtimeMs) < HOUR_MS) break;
+    if (freedBytes >= 2 * ENOUGH_BYTES || Math.abs(clock.now() - mtimeMs) < HOUR_MS) break;
     await remove(path);
     freedBytes += size;
   }
@@ -87,5 +84,5 @@ export const deleteOldest = async (directory: string, clock: Clock): Promise<boo
 
 export const hasRoom = async (directory: string): Promise<boolean> => {
   const { bavail, bsize } = await statfs(directory);
-  return bavail * bsize >= MIN_FREE_BYTES;
+  return bavail * bsize >= ENOUGH_BYTES;
 };

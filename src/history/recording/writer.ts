@@ -5,20 +5,13 @@ import { pipeline } from 'node:stream/promises';
 import { constants, createGzip, type Gzip } from 'node:zlib';
 import type { Clock } from '../../lib/clock.ts';
 import { reasonIn } from '../../lib/error-code.ts';
+import { isFullDisk, reportWrite } from '../../lib/full-disk.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { Observation } from '../../model/observation.ts';
 import { beginFile, type Encoder } from './encode.ts';
 import { FILE_MS, fileName } from './format.ts';
 import type { RecordedConsoleState } from './moment.ts';
-import {
-  createDirectory,
-  deleteOldest,
-  hasRoom,
-  isFullDisk,
-  newestNumber,
-  prune,
-  remove,
-} from './retention.ts';
+import { createDirectory, deleteOldest, hasRoom, newestNumber, prune, remove } from './retention.ts';
 
 /** No file takes more than this share of the space. */
 const MAX_FILE_SHARE = 1 / 20;
@@ -125,6 +118,7 @@ export const createRecorder = (options: RecorderOptions) => {
     if (file !== undefined) {
       if (clock.now() - file.startMs < DISK_CHECK_MS) return false;
       if (fullDisk.isWaiting) onNotice('there is space again: recording continues');
+      reportWrite(directory, writer);
       fullDisk = undefined;
       return false;
     }
@@ -151,6 +145,7 @@ export const createRecorder = (options: RecorderOptions) => {
       await pipeline(newFile.gzip, stream);
     } catch (error) {
       if (!isFullDisk(error)) return stop(reasonIn(error));
+      reportWrite(directory, writer, error);
       if (file === newFile) file = undefined;
       if (newFile.stream?.bytesWritten === 0) await remove(path);
       if (!isStopped) await makeRoom().catch((reason: unknown) => stop(reasonIn(reason)));

@@ -36,6 +36,7 @@ const flagsOf = (state: AppState, showsHostNote: boolean): readonly TonedText[] 
     flags.push(
       isPast ? ['PAUSED', 'flag'] : [`PAUSED ${formatAge(state.nowMs - state.pausedData.nowMs)}`, 'alarm'],
     );
+  if (state.fullDisk !== undefined && !isPast) flags.push(['LOCAL DISK FULL', 'alarm']);
   if (insecure) flags.push(['INSECURE TLS', 'alarm']);
   if (state.mode.readOnly && !isPast) flags.push(['READ-ONLY', 'flag']);
   if (state.mode.source === 'demo' && state.inventory.cluster !== 'demo') flags.push(['DEMO', 'flag']);

@@ -171,7 +171,8 @@ const maintenanceAndHostNotes = (state: AppState, max: number): readonly Item[] 
     text,
     end: index === max - 1 ? moreText(maintenanceTexts.length - max) : '',
   }));
-  return localProblem === undefined ? notes : [...notes, { label: 'note', text: localProblem }];
+  const hostTexts = [localProblem, state.fullDisk].filter((text) => text !== undefined);
+  return [...notes, ...hostTexts.map((text) => ({ label: 'note', text }))];
 };
 
 type Summary = {
@@ -325,6 +326,7 @@ export const quietNotesOf = (state: AppState): readonly Item[] => {
   // The note of a headline from Prometheus belongs to no finding.
   const texts = [
     localProblem,
+    state.fullDisk,
     ...maintenanceLines(cluster, state.timeZone),
     ...notices,
     state.fleet && cause,

@@ -1,45 +1,13 @@
-/** Tests recording on a 4 MB tmpfs that is full or read-only. The tests are skipped without the right to mount. */
-
-import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { fileName } from '../../../../src/history/recording/format.ts';
 import { openRecording } from '../../../../src/history/recording/reader.ts';
+import { fillDisk, mountSmallDisk } from '../../../helpers/small-disk.ts';
 import { START_MS } from '../../../unit/diagnose/world.ts';
 import { recordingConsole } from '../../../unit/history/recording/recording-console.ts';
 
 const MEGABYTE = 1_000_000;
-
-/** A disk of 4 MB; undefined where it cannot be mounted. */
-const mountSmallDisk = (...options: readonly string[]): string | undefined => {
-  const directory = mkdtempSync(join(tmpdir(), 'plasmatop-full-'));
-  onTestFinished(() => {
-    spawnSync('umount', ['-l', directory]);
-    rmSync(directory, { recursive: true, force: true });
-  });
-  const { status } = spawnSync('mount', [
-    '-t',
-    'tmpfs',
-    '-o',
-    ['size=4m', ...options].join(','),
-    'tmpfs',
-    directory,
-  ]);
-  return status === 0 ? directory : undefined;
-};
-
-/** Writes until nothing more fits. */
-const fillDisk = (directory: string): string => {
-  const path = join(directory, 'of-somebody-else');
-  try {
-    writeFileSync(path, Buffer.alloc(8 * MEGABYTE));
-  } catch (error) {
-    expect(error).toMatchObject({ code: 'ENOSPC' });
-  }
-  return path;
-};
 
 /** Writes a 0.8 MB recording of this age, and returns its file name. */
 const writeOldRecording = (directory: string, minutesAgo: number): string => {
