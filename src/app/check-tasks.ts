@@ -6,7 +6,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { interpretResponse, type ResponseVerdict, statusFaultOf } from '../facts/health-response.ts';
-import { isUnreachable } from '../model/checks/failures.ts';
+import { isUnreachable, isWithheld } from '../model/checks/failures.ts';
 import { COMMAND_INTERVAL_MS, HUNG_COMMAND_BACKOFF_MS } from '../model/checks/kinds.ts';
 import type { CheckTarget, NodeName } from '../model/inventory.ts';
 import type { ProbeResult } from '../model/observation.ts';
@@ -191,7 +191,7 @@ export const checkTasks = (options: PollTaskOptions, onNodeResponse: (node: Node
       // A routine result brings no news, so its evaluation can wait unless an action is waiting for it.
       const isRoutine = isKnownFailure || (isSameResponse && isTimelyPass(target, result));
       observe({ kind: 'probe', check: target.id, result }, isRoutine && !isActionWaiting?.());
-      if (!isTimelyPass(target, result)) stability?.wake(target.node);
+      if (!isTimelyPass(target, result) && !isWithheld(result)) stability?.wake(target.node);
       // Only existing connections work. That firewall rule may be on every node, and stable nodes seldom reconnect.
       // This also reaches the TCP checks and the large services that `createEarlyRenewals` leaves out.
       if (didLastSentPass && failureKind(result) === 'new-connections-fail') wakeService(target.service);

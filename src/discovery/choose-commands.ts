@@ -3,6 +3,7 @@
  * lists the commands, and each is tried once.
  */
 import { withRemedyText } from '../model/blind-spot.ts';
+import { isWithheld } from '../model/checks/failures.ts';
 import { NO_PORT } from '../model/checks/kinds.ts';
 import type { Prober } from '../observe/checks/prober.ts';
 import { type ChosenCheck, type ProbedMember, probeTargetOf } from './chosen-check.ts';
@@ -29,6 +30,8 @@ export const chooseCommands = (
       .map(async (command): Promise<ChosenCheck> => {
         const check = { ...command, port: NO_PORT };
         const result = await prober.probe(probeTargetOf(name, member, check), signal);
+        if (isWithheld(result))
+          return { check, source: `its usual check; it does not run on ${member.node} now` };
         const { kind, detail = '' } = result.ok ? {} : result.failure;
         const advice = software?.blindSpots?.[check.id];
         const reason = `its check ${check.id} cannot run on ${member.node}: ${detail}`;

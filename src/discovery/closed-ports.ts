@@ -48,7 +48,10 @@ export const markClosedPorts = async (
   const isClosed = async (port: number): Promise<boolean> => {
     const results = await Promise.all(
       routes.map(({ from, host }) =>
-        probe(probeTargetOf(service.name, from, { id: 'port', kind: 'tcp', port, host })),
+        probe({
+          ...probeTargetOf(service.name, from, { id: 'port', kind: 'tcp', port, host }),
+          holder: node,
+        }),
       ),
     );
     return results.length > 0 && results.every((result) => !result.ok && result.failure.kind === 'timeout');

@@ -39,7 +39,12 @@ const proberFor = (
     findingsByNode.get(unitNode ?? node)?.units.find(({ unit }) => unit === unitName);
   return {
     ...options.prober,
-    probe: (target, signal) => options.prober.probe(target, signal, unitOn(target.node)),
+    probe: (target, signal) =>
+      options.prober.probe(
+        target.spec.kind === 'command' ? { ...target, units: [unitName] } : target,
+        signal,
+        unitOn(target.node),
+      ),
   };
 };
 

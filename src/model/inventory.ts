@@ -1,7 +1,13 @@
 /** The nodes of one cluster, their tags, and the type of a check that is bound to a node. */
 
 import type { ClusterNode, Inventory } from './inventory-schema.ts';
-import { type CheckSpec, ENTRY_POINT_SERVICE, type EntryPoint, type ServiceName } from './topology.ts';
+import {
+  type CheckSpec,
+  ENTRY_POINT_SERVICE,
+  type EntryPoint,
+  type ServiceName,
+  type UnitName,
+} from './topology.ts';
 
 export type { ClusterNode, Inventory };
 
@@ -25,6 +31,10 @@ export type CheckTarget = {
   /** Whether the check connects from this host or, over ssh, from the node. Absent until that has been detected. */
   readonly via?: ClusterNode['via'];
   readonly serverName: string;
+  /** The node that listens at `host`, if that is known and is not `node`. */
+  readonly holder?: NodeName;
+  /** For a command: the units of its service, which the command is assumed to call. */
+  readonly units?: readonly UnitName[];
   /** For a group check, whose own `node` is empty: the same check on each member that may be asked. */
   readonly members?: readonly CheckTarget[];
   /**
@@ -41,7 +51,7 @@ export const instanceId = (service: ServiceName, node: NodeName): InstanceId => 
 export const checkId = (instance: InstanceId, check: string): CheckId => `${instance}#${check}`;
 
 /** Binds the check of an entry point to its address. The target's `node` is empty if the check runs from this host. */
-export const entryPointTarget = ({ check: spec, from: node = '' }: EntryPoint): CheckTarget => {
+export const entryPointTarget = ({ check: spec, from: node = '', holder }: EntryPoint): CheckTarget => {
   const { host = '', port } = spec;
   const instance = instanceId(ENTRY_POINT_SERVICE, node);
   const id = checkId(instance, spec.id);
@@ -56,6 +66,7 @@ export const entryPointTarget = ({ check: spec, from: node = '' }: EntryPoint): 
     port,
     via,
     serverName: spec.site ?? host,
+    ...(holder && { holder: holder.node }),
   };
 };
 

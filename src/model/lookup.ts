@@ -1,5 +1,6 @@
 /** Common lookups and predicates on the units, nodes and services of a cluster. */
 
+import { isWithheld } from './checks/failures.ts';
 import type {
   CheckFacts,
   Cluster,
@@ -308,6 +309,7 @@ export const unconfirmedFailures = oncePerCluster(({ facts, instances, atMs }) =
       (check) =>
         (check.failuresInRow > 0 || hasJustHung(check, atMs)) &&
         check.lastOk &&
+        !isWithheld(check.last) &&
         countsForHealthyInstance(check, instances.get(check.target.instance)) &&
         !mayBeReplacementGap(
           check,

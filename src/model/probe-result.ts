@@ -85,6 +85,8 @@ export const probeResultSchema = z.discriminatedUnion('ok', [
       kind: failureKindSchema,
       /** One sanitised line: "503 Service Unavailable", "connect ECONNREFUSED 10.0.0.2:2379". */
       detail: z.string(),
+      /** With `not-run`: the check would have started its service through a socket unit. */
+      isWithheld: z.literal(true).optional(),
     }),
   }),
 ]);

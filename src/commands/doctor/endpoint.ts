@@ -5,7 +5,7 @@ import { failureReason, interpretResponse } from '../../facts/health-response.ts
 import type { CheckTarget } from '../../model/inventory.ts';
 import type { ProbeFailureKind, ProbeResult } from '../../model/observation.ts';
 import { ENTRY_POINT_SERVICE } from '../../model/topology.ts';
-import { type CheckResult, failed, ok, warning } from './check-result.ts';
+import { type CheckResult, failed, ok, skipped, warning } from './check-result.ts';
 
 const DAY_MS = 86_400_000;
 
@@ -64,7 +64,8 @@ export const endpointResult = (
   const checkLabel = spec.kind === 'command' ? `${spec.id}, a command` : `${spec.id}, port ${target.port}`;
   const ms = result.phases.totalMs;
   if (!result.ok) {
-    const { kind, detail } = result.failure;
+    const { kind, detail, isWithheld } = result.failure;
+    if (isWithheld) return skipped(service, `${checkLabel}: ${detail}`);
     const problem = detail === '' ? reasonText(failureReason(result.failure)) : detail;
     return failed(service, `${checkLabel}: ${problem}`, remedyOf(kind, target), ms);
   }

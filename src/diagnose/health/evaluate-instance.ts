@@ -52,6 +52,7 @@ import { faultyStep } from './failed-steps.ts';
 import { assessDisk } from './host-faults.ts';
 import { assessPrograms, innerReadingOf } from './internal-faults.ts';
 import { isConnectionRefused, type Membership, membershipOf } from './membership.ts';
+import { isOnCall } from './on-call.ts';
 import { outdatedResponseAgeMs } from './outdated-responses.ts';
 import { assessPeers, assessProcess, evaluateProcess } from './process-stats.ts';
 import { evaluateIfStarting, healthyRunStartMs, verdictBeforeFirstSnapshot } from './startup-grace.ts';
@@ -75,7 +76,7 @@ const withoutStalePass = (input: InstanceInput, check: EvaluatedCheck): Evaluate
   const { status, readAtMs, state } = check;
   // The snapshot may be of any age: time alone does not make an outdated pass valid again.
   const unit = unitIn(input.snapshot, input.service.unit);
-  if (unit === undefined || !isOutOfService(unit)) return check;
+  if (unit === undefined || !isOutOfService(unit) || isOnCall(input, unit)) return check;
   // A command check exits with a code even while the service is down, so that code is not the service's answer.
   if (input.checks.get(state.id)?.target.spec.kind === 'command')
     return awaitsActivation(unit) || snapshotIfFresh(input.snapshot, input.nowMs) === undefined
@@ -216,7 +217,7 @@ const evaluatePassing = (
 
 /**
  * Combines the checks and the unit's state into one verdict. The first rule that applies decides:
- * 1. There are no checks, or their answers prove nothing: the unit alone decides.
+ * 1. There are no checks, none may be sent, or their answers prove nothing: the unit alone decides.
  * 2. The unit keeps crashing or is slow to stop, although it answers.
  * 3. All checks pass: `ok`, unless the program has yet to tell systemd that it is ready.
  * 4. The instance may still be starting.
@@ -230,6 +231,14 @@ const evaluateChecksAndUnit = (
 ): InstanceVerdict => {
   // The kernel accepts connections for a frozen unit, so that a check of its port passes.
   if (results.length === 0 || unit?.isFrozen) return evaluateWithoutChecks(input, unit);
+  if (isOnCall(input, unit))
+    return (
+      unitVerdictOf(input, unit) ??
+      plainVerdict(
+        'ok',
+        note('not running, and not checked: the next request starts it', { label: 'on call' }),
+      )
+    );
   // If another unit holds the port, the answers come from that unit.
   if (unit && isFailing(unit) && input.nodeContext.servicesWithTakenPort.includes(input.service.name))
     return evaluateWithoutChecks(input, unit);
@@ -269,7 +278,7 @@ const okLabel = (
   latencyMs: number | undefined,
 ): string => {
   if (latencyMs !== undefined) return formatLatency(latencyMs);
-  if (checks.length > 0) return '';
+  if (checks.length > 0 && !(unit && awaitsActivation(unit))) return '';
   if (unit === undefined || isUp(unit)) return 'active';
   if (!isInactive(unit)) return 'running';
   if (job && !awaitsActivation(unit)) return 'idle';

@@ -19,6 +19,7 @@ import { blindSpotSentence } from '../blind-spots.ts';
 import { detectorOf } from '../detectors/list.ts';
 import { watchedServices } from '../detectors/progress.ts';
 import { firstCrashSentence, recurringSentence, worksBetweenEpisodes } from '../detectors/recurring.ts';
+import { hasInstanceOnCall } from '../health/on-call.ts';
 import { claimOf } from '../link/claims.ts';
 import { STRENGTH, strengthOf } from '../link/strength.ts';
 import { isFault } from '../rank.ts';
@@ -58,10 +59,23 @@ export const checkCoverageText = (cluster: ClusterHealth): string | undefined =>
   return `Services checked: ${byCheck} by a health check, ${parts.join(', ')}.${note}`;
 };
 
+const onCallText = (cluster: ClusterHealth): string | undefined => {
+  const titles = watchedServices(cluster).flatMap(({ name, title }) =>
+    hasInstanceOnCall(cluster, name) ? title : [],
+  );
+  return titles.length === 0
+    ? undefined
+    : `Not running until a request comes, and not checked: ${sentenceList(titles)}.`;
+};
+
 const healthyTexts = (cluster: ClusterHealth): HeadlineTexts => {
   const services = watchedServices(cluster);
   const nodeCount = plural(cluster.nodes.size, 'node');
-  const caveats = [blindSpotSentence(cluster, 'faults'), checkCoverageText(cluster)].filter(Boolean);
+  const caveats = [
+    onCallText(cluster),
+    blindSpotSentence(cluster, 'faults'),
+    checkCoverageText(cluster),
+  ].filter(Boolean);
   return {
     sentence:
       services.length === 1

@@ -269,6 +269,7 @@ const targetOf = (node: ClusterNode, service: Service, spec: CheckSpec): CheckTa
     port: node.ports.get(spec.port) ?? spec.port,
     ...(via && { via }),
     serverName: spec.site ?? node.serverName ?? node.address,
+    ...(spec.kind === 'command' && { units: unitNames(service) }),
   };
 };
 
@@ -294,6 +295,12 @@ const groupTargets = (service: Service, { nodes }: Inventory): readonly CheckTar
     };
   });
 
+/** An entry point that the operator has described may be at the address of a node. */
+const withHolder = (target: CheckTarget, { nodes }: Inventory): CheckTarget => {
+  const node = nodes.find(({ name, address }) => target.host === address || target.host === name);
+  return node === undefined ? target : { holder: node.name, ...target };
+};
+
 /** Every probe that the inventory calls for: node by node, its services in topology order, their checks in order. */
 export const expectedTargets = (topology: Topology, inventory: Inventory): CheckTarget[] => [
   ...inventory.nodes.flatMap((node) =>
@@ -301,7 +308,7 @@ export const expectedTargets = (topology: Topology, inventory: Inventory): Check
       .filter((service) => node.services.includes(service.name))
       .flatMap((service) => checksOn(service, node.name).map((spec) => targetOf(node, service, spec))),
   ),
-  ...(topology.entryPoints ?? []).map(entryPointTarget),
+  ...(topology.entryPoints ?? []).map(entryPointTarget).map((target) => withHolder(target, inventory)),
   ...topology.services.flatMap((service) => groupTargets(service, inventory)),
 ];
 

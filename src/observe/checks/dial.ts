@@ -17,7 +17,15 @@ import type { Certificate, Phases, ProbeResult } from '../../model/observation.t
 import { type CheckSpec, ENTRY_POINT_SERVICE, type ServiceName } from '../../model/topology.ts';
 import { certificateError, readCertificate, withCertificate } from './certificate.ts';
 import { openTcpConnection, type PendingConnect, type SshForwarder } from './connect.ts';
-import { type ProbeOutcome, type ProbeStage, probeResult, TLS_MATERIAL_CODE } from './failure.ts';
+import {
+  ProbeError,
+  type ProbeFailure,
+  type ProbeOutcome,
+  type ProbeStage,
+  probeResult,
+  TLS_MATERIAL_CODE,
+} from './failure.ts';
+import { type SocketGuard, unansweredFailure } from './socket-guard.ts';
 import { startStopwatch } from './timing.ts';
 
 /** How long a connection stays open after its certificate was refused. */
@@ -76,6 +84,8 @@ export type DiallerOptions = {
   readonly credentials?: ReadonlyMap<ServiceName, Credentials>;
   readonly clock: Clock;
   readonly routeTo: (target: CheckTarget) => SshForwarder | undefined;
+  /** Asked before each new connection. */
+  readonly objection?: SocketGuard['objection'];
 };
 
 export type Dialler = ReturnType<typeof createDialler>;
@@ -84,7 +94,7 @@ export type Dialler = ReturnType<typeof createDialler>;
  * Creates the dialler, which opens the connections of all checks. All connections that present the same certificates
  * share one SecureContext.
  */
-export const createDialler = ({ tls, credentials, clock, routeTo }: DiallerOptions) => {
+export const createDialler = ({ tls, credentials, clock, routeTo, objection }: DiallerOptions) => {
   const { insecure } = tls;
   const contextsByCurve = {
     auto: new Map<Credentials, SecureContext>(),
@@ -207,7 +217,7 @@ export const createDialler = ({ tls, credentials, clock, routeTo }: DiallerOptio
       socket.on('error', endHandshake);
     };
 
-    const connectTcp = (): void => {
+    const openTcp = (): void => {
       connection.pendingConnect = openTcpConnection({
         host,
         port,
@@ -225,6 +235,27 @@ export const createDialler = ({ tls, credentials, clock, routeTo }: DiallerOptio
           onEnd(tcp);
         },
         onFailed: (error) => onEnd(error as Error),
+      });
+    };
+
+    const connectTcp = (): void => {
+      const answer = objection?.(target);
+      if (answer === undefined) openTcp();
+      else openTcpAfter(answer);
+    };
+    const openTcpAfter = (answer: Promise<ProbeFailure | undefined>): void => {
+      let isStopped = false;
+      connection.pendingConnect = {
+        stop: () => {
+          isStopped = true;
+        },
+        refusal: () => new ProbeError(unansweredFailure),
+      };
+      void answer.then((failure) => {
+        if (isStopped) return;
+        if (failure !== undefined) return onEnd(new ProbeError(failure));
+        lap();
+        openTcp();
       });
     };
     connectTcp();

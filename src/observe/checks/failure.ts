@@ -6,7 +6,7 @@ import type { CheckResponse } from '../../model/checks/kinds.ts';
 import type { ProbeFailureKind, ProbeResult } from '../../model/observation.ts';
 import { sanitiseMessage } from '../../model/text/sanitise.ts';
 
-export type ProbeFailure = { readonly kind: ProbeFailureKind; readonly detail: string };
+export type ProbeFailure = (ProbeResult & { readonly ok: false })['failure'];
 
 /** The outcome of a probe: the answer, if one came, and the failure, if there is one. */
 export type ProbeOutcome<KindResponse = CheckResponse> =
@@ -159,8 +159,19 @@ const textOf = (thrown: unknown): string => {
   }
 };
 
+/** Carries a finished failure through code that expects an error, such as undici. */
+export class ProbeError extends Error {
+  readonly failure: ProbeFailure;
+
+  constructor(failure: ProbeFailure) {
+    super(failure.detail);
+    this.failure = failure;
+  }
+}
+
 /** Converts an error to a failure. An unknown error becomes a `protocol` failure with the original message. */
 export const failureOf = (error: unknown): ProbeFailure => {
+  if (error instanceof ProbeError) return error.failure;
   const code = keyOf(codeOf(error) || (error instanceof AggregateError ? codeOf(error.errors[0]) : ''));
   const entry = Object.hasOwn(FAILURES_BY_CODE, code) ? FAILURES_BY_CODE[code] : undefined;
   const [kind, message] = entry ?? (['protocol'] as const);

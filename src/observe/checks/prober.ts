@@ -6,7 +6,7 @@ import { unreadResult } from '../../facts/unreadable-observations.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { tryRead } from '../../lib/try-read.ts';
 import type { Check } from '../../model/checks/kinds.ts';
-import type { CheckTarget, NodeName } from '../../model/inventory.ts';
+import type { CheckId, CheckTarget, NodeName } from '../../model/inventory.ts';
 import type { ProbeResult } from '../../model/observation.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import type { SshConnection } from '../ssh/types.ts';
@@ -26,6 +26,7 @@ import { handshake as mysql } from './mysql.ts';
 import { handshake as postgresql } from './postgresql.ts';
 import type { IsNodeStable } from './renewal.ts';
 import { createRoutes, type KnownRoutes } from './routes.ts';
+import { createSocketGuard, type SocketGuard } from './socket-guard.ts';
 import { probeTcp } from './tcp.ts';
 import { startStopwatch } from './timing.ts';
 
@@ -48,8 +49,8 @@ export type ProberOptions = {
 
 export type Prober = {
   /**
-   * Polls a target once; never rejects. Takes at most its timeout, and as long again where it also has to try ssh. When
-   * the signal aborts, it resolves at once with a `timeout` failure; that result says nothing about the node and must
+   * Polls a target once; never rejects. Takes at most its timeout, and as long again where it also has to try ssh. The
+   * first probe of a node also waits for its socket units. When the signal aborts, it resolves at once with a `timeout` failure; that result says nothing about the node and must
    * be discarded.
    */
   readonly probe: (target: CheckTarget, signal: AbortSignal) => Promise<ProbeResult>;
@@ -79,6 +80,11 @@ const NO_SSH: SshForwarder = {
   }),
 };
 
+const withoutWait = (result: ProbeResult, waitMs: number | undefined): ProbeResult =>
+  waitMs === undefined
+    ? result
+    : { ...result, phases: { ...result.phases, totalMs: Math.max(0, result.phases.totalMs - waitMs) } };
+
 /** Creates the prober. It opens no connection before the first probe. */
 export const createProber = (options: ProberOptions): Prober => {
   const { clock, random } = options;
@@ -86,7 +92,22 @@ export const createProber = (options: ProberOptions): Prober => {
     via === 'ssh' ? (options.connection?.(node) ?? NO_SSH) : undefined;
   /** Loaded at the first use: undici is large, and many clusters have no such check. */
   let http: Promise<HttpProbe> | undefined;
-  const dialler = createDialler({ ...options, routeTo });
+  const guard = createSocketGuard((node) => options.connection?.(node), clock);
+  /** How long the running probe of each check has waited for the guard, ms. That is not the latency of its service. */
+  const guardWaitsMs = new Map<CheckId, number>();
+  const objection: SocketGuard['objection'] = (target) => {
+    const askedMs = clock.activeMs();
+    return guard.objection(target)?.finally(() => {
+      guardWaitsMs.set(target.id, (guardWaitsMs.get(target.id) ?? 0) + clock.activeMs() - askedMs);
+    });
+  };
+  const dialler = createDialler({ ...options, routeTo, objection });
+
+  /** Guards a probe that the dialler does not connect. */
+  const unlessObjected = async (target: CheckTarget, probe: () => Promise<ProbeResult>) => {
+    const failure = await guard.objection(target);
+    return failure === undefined ? probe() : startStopwatch(clock).result({ failure });
+  };
 
   const commandQueues = new Map<NodeName, PQueue>();
 
@@ -99,14 +120,17 @@ export const createProber = (options: ProberOptions): Prober => {
       case 'grpc':
         http ??= import('./http.ts').then(({ createHttpProbe }) => createHttpProbe(dialler, options));
         return (await http).probe(target, spec, signal);
-      case 'dns':
-        return probeDns(target, spec, { timeoutMs, clock, random, dialler }, signal);
+      case 'dns': {
+        const query = () => probeDns(target, spec, { timeoutMs, clock, random, dialler }, signal);
+        // Over ssh, the query uses TCP.
+        return target.via === 'ssh' ? query() : unlessObjected(target, query);
+      }
       case 'command': {
         const queue = commandQueues.get(target.node) ?? new PQueue();
         const connection = options.connection?.(target.node);
         queue.concurrency = connection?.spareChannels() ?? 1;
         commandQueues.set(target.node, queue);
-        return queue.add(() => probeCommand(spec, connection, clock, signal));
+        return queue.add(() => unlessObjected(target, () => probeCommand(spec, connection, clock, signal)));
       }
       default: {
         const handshake = spec.kind === 'tcp' ? undefined : handshakeOf(spec);
@@ -118,7 +142,8 @@ export const createProber = (options: ProberOptions): Prober => {
   const attempt = async (target: CheckTarget, signal: AbortSignal): Promise<ProbeResult> => {
     const stopwatch = startStopwatch(clock);
     try {
-      const result = await dispatch(target, signal);
+      guardWaitsMs.delete(target.id);
+      const result = withoutWait(await dispatch(target, signal), guardWaitsMs.get(target.id));
       // Parse the response once here, so that later stages never get one that makes them throw.
       const parsed = tryRead(() => result.response && interpretResponse(target.spec, result));
       return parsed.ok ? result : unreadResult(result, parsed.why);
@@ -134,11 +159,12 @@ export const createProber = (options: ProberOptions): Prober => {
   );
 
   return {
-    probe: withGroupChecks((target, signal) =>
-      target.spec.kind === 'command'
+    probe: withGroupChecks(async (target, signal) => {
+      await guard.prepare(target, signal);
+      return target.spec.kind === 'command'
         ? attempt(target, signal)
-        : probeByRoute(target, (routedTarget) => attempt(routedTarget, signal), signal),
-    ),
+        : probeByRoute(target, (routedTarget) => attempt(routedTarget, signal), signal);
+    }),
     close: async () => {
       await (await http)?.close();
     },

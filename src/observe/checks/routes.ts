@@ -48,11 +48,14 @@ const socketsOnPrimaryAddresses = async (shell: NodeShell): Promise<readonly Lis
 
 const isRefused = (result: ProbeResult): boolean => !result.ok && result.failure.kind === 'refused';
 
+const wasNotTried = (result: ProbeResult): boolean =>
+  !result.ok && (result.failure.kind === 'not-run' || result.failure.kind === 'not-sent');
+
 /** True if the port accepted the connection, even if its service hangs. A refusal may come from a firewall. */
 const isAccepted = (result: ProbeResult): boolean =>
   result.ok ||
   result.phases.connectMs !== undefined ||
-  !(isRefused(result) || isUnreachable(result.failure.kind));
+  !(isRefused(result) || wasNotTried(result) || isUnreachable(result.failure.kind));
 
 const withDetail = (result: ProbeResult, extraDetail: string, kind?: ProbeFailureKind): ProbeResult => {
   if (result.ok) return result;
@@ -213,7 +216,8 @@ export const createRoutes = (knownRoutes: KnownRoutes, connectionTo: ConnectionL
     const { host: address, id } = target;
     if (detectedRoute(target, ssh) === 'ssh') return probeOverSsh(target, probe);
     const directResult = await probe(target);
-    if (signal.aborted) return directResult;
+    // A check that was not sent says nothing about its route.
+    if (signal.aborted || wasNotTried(directResult)) return directResult;
     const previousAttempt = attempts.get(id);
     const attempt: DirectAttempt = { target, ssh, isAccepted: isAccepted(directResult) };
     attempts.set(id, attempt);

@@ -126,7 +126,9 @@ const endpointsOf = (instance: InstanceState, cluster: Cluster): readonly Endpoi
       port,
       path: `${host}/${port}`,
     });
-    const ports = portsOn(target, cluster);
+    // This node cannot ask the other one whether a connection would start its service.
+    const hasSocketUnit = target.unit?.triggers?.some(({ unit }) => unit.endsWith('.socket'));
+    const ports = hasSocketUnit ? [] : portsOn(target, cluster);
     const checkedPort = ports.find((entry) => entry.isCheckedRemotelyByTcp);
     if (target === instance) return checkedPort ? [endpointAt(checkedPort.port)] : [];
     const sshd = endpointAt(SSH_PORT);

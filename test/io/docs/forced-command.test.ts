@@ -59,6 +59,7 @@ import { accountsCommand } from '../../../src/observe/sudo/sudo-log.ts';
 import { showCommand } from '../../../src/observe/systemd/properties.ts';
 import { relationsCollector } from '../../../src/observe/systemd/relations.ts';
 import { snapshotCommand } from '../../../src/observe/systemd/snapshot.ts';
+import { SOCKET_UNITS_COMMAND } from '../../../src/observe/systemd/socket-units.ts';
 import { changesQuery } from '../../../src/observe/systemd/unit-history.ts';
 import { FILES_COMMAND, UNIT_LIST_PARTS } from '../../../src/observe/systemd/unit-list.ts';
 import { ACCOUNT_COMMAND, LINGERING_PARTS } from '../../../src/observe/systemd/user-units.ts';
@@ -108,7 +109,7 @@ afterAll(() => rmSync(directory, { recursive: true, force: true }));
 const runFiltered = async (
   line: string,
 ): Promise<{ readonly code: number; readonly output: string; readonly errors?: string }> => {
-  const env = { PATH: `${directory}:/usr/bin:/bin`, SSH_ORIGINAL_COMMAND: line };
+  const env = { PATH: `${directory}:/usr/bin:/bin`, XDG_RUNTIME_DIR: directory, SSH_ORIGINAL_COMMAND: line };
   try {
     const { stdout, stderr } = await promisify(execFile)(filter, { env });
     return { code: 0, output: stdout, errors: stderr };
@@ -241,6 +242,7 @@ describe('the forced command', () => {
       /local_address/,
     ],
     ['a follow-up', remoteCommand(scriptCommand(FOLLOW_UP_SCRIPT, ['path', '/etc'])), /part 755 0 0 root/],
+    ['the socket units', remoteCommand(SOCKET_UNITS_COMMAND), /ran systemctl show --all/],
     ['the system bus', 'systemd-stdio-bridge', /ran systemd-stdio-bridge/],
   ])('the forced command allows a read-only command of the console (%s)', async (_, line, output) => {
     const result = await runFiltered(line);

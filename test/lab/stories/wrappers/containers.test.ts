@@ -110,8 +110,7 @@ it('does not start a stopped Docker through its socket', async () => {
   const operator = newOperator();
   const session = await operator.open();
   await session.until(/shop-web/u);
-  // A reading that begins just before the stop may leave a connection in the socket (docs/containers.md).
-  await sh(NODE, 'systemctl stop docker.socket docker.service; systemctl start docker.socket');
+  await sh(NODE, 'systemctl stop docker.service');
   await session.until(/Docker is down/u);
   await operator.run('status');
   await operator.run('logs', 'shop-web');
