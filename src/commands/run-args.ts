@@ -38,8 +38,11 @@ const runCommand = async (
   const run = async (): Promise<number> => {
     using failedWrites = collectFailedWrites();
     const code = await catchRefusal(access, () => command.run(context), clusterFlagsOf(context));
-    for (const folder of new Set(failedWrites.failures.values().map((failure) => failure.folder)))
-      access.stderr.write(`plasmatop: this host's disk is full, so nothing was saved in ${folder}\n`);
+    const [failure] = failedWrites.failures.values();
+    if (failure !== undefined)
+      access.stderr.write(
+        `plasmatop: this host's disk is full, so files in ${failure.folder} were not saved\n`,
+      );
     return code;
   };
   if (file === undefined) return run();

@@ -5,7 +5,9 @@
  */
 
 import { isIP } from 'node:net';
+import { remoteSequence } from '../../model/text/shell-quote.ts';
 import type { UnitName } from '../../model/topology.ts';
+import { linesOf, marker } from '../collect/parts.ts';
 import type { NodeShell } from '../collect/shell.ts';
 import { parseBlocks, raw, repeated, showCommand, showUnits } from './properties.ts';
 
@@ -46,17 +48,20 @@ const addressIn = (listen: string): SocketAddress | [] => {
 
 /** A unit with `Accept=yes` is left out: each connection gets a process of its own, so it has no service to stop. */
 export const parseSocketUnits = (stdout: string): readonly SocketUnit[] =>
-  parseBlocks(SOCKET_PROPERTIES, stdout.split(/\r?\n/u))
+  parseBlocks(SOCKET_PROPERTIES, linesOf(stdout))
     .filter(({ id, service }) => UNIT_NAME.test(id) && UNIT_NAME.test(service))
     .slice(0, MAX_SOCKET_UNITS)
     .map(({ id, service, listen }) => ({ socket: id, service, addresses: listen.flatMap(addressIn) }));
 
-/** Without `--all`, the pattern would match no stopped socket unit. */
-export const SOCKET_UNITS_COMMAND = showCommand(SOCKET_PROPERTIES, ['*.socket']).toSpliced(2, 0, '--all');
+/** The marker ends any unfinished line of a login script. Without `--all`, the pattern would match no stopped unit. */
+export const SOCKET_UNITS_LINE = remoteSequence([
+  ['echo', marker('begin')],
+  showCommand(SOCKET_PROPERTIES, ['*.socket']).toSpliced(2, 0, '--all'),
+]);
 
 /** Lists the loaded socket units. Undefined if ssh fails. Never rejects. */
 export const readSocketUnits = async (shell: NodeShell): Promise<readonly SocketUnit[] | undefined> => {
-  const result = await shell.run(SOCKET_UNITS_COMMAND);
+  const result = await shell.run(SOCKET_UNITS_LINE);
   return result.ok ? parseSocketUnits(result.stdout) : undefined;
 };
 

@@ -29,7 +29,5 @@ test('a command says at its end where it could not save its files', async ({ ski
   const recorder = await simulate().open(['record'], { env: { XDG_STATE_HOME: directory } });
   await recorder.until('recording waits');
   await recorder.stop();
-  expect(recorder.output()).toContain(
-    `disk is full, so nothing was saved in ${directory}/plasmatop/clusters`,
-  );
+  expect(recorder.output()).toContain(`disk is full, so files in ${directory}/plasmatop/`);
 });

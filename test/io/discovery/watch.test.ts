@@ -62,6 +62,7 @@ const nodeWith = (units: (command: string) => readonly Unit[]): SshConnection =>
     ].join('\n');
   };
   return {
+    state: () => ({ state: 'up' }),
     runLine: async (command: string) => ({ ok: true, truncated: false, stdout: outputFor(command) }),
   } as unknown as SshConnection;
 };

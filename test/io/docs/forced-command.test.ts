@@ -59,7 +59,7 @@ import { accountsCommand } from '../../../src/observe/sudo/sudo-log.ts';
 import { showCommand } from '../../../src/observe/systemd/properties.ts';
 import { relationsCollector } from '../../../src/observe/systemd/relations.ts';
 import { snapshotCommand } from '../../../src/observe/systemd/snapshot.ts';
-import { SOCKET_UNITS_COMMAND } from '../../../src/observe/systemd/socket-units.ts';
+import { SOCKET_UNITS_LINE } from '../../../src/observe/systemd/socket-units.ts';
 import { changesQuery } from '../../../src/observe/systemd/unit-history.ts';
 import { FILES_COMMAND, UNIT_LIST_PARTS } from '../../../src/observe/systemd/unit-list.ts';
 import { ACCOUNT_COMMAND, LINGERING_PARTS } from '../../../src/observe/systemd/user-units.ts';
@@ -242,7 +242,7 @@ describe('the forced command', () => {
       /local_address/,
     ],
     ['a follow-up', remoteCommand(scriptCommand(FOLLOW_UP_SCRIPT, ['path', '/etc'])), /part 755 0 0 root/],
-    ['the socket units', remoteCommand(SOCKET_UNITS_COMMAND), /ran systemctl show --all/],
+    ['the socket units', SOCKET_UNITS_LINE, /ran systemctl show --all/],
     ['the system bus', 'systemd-stdio-bridge', /ran systemd-stdio-bridge/],
   ])('the forced command allows a read-only command of the console (%s)', async (_, line, output) => {
     const result = await runFiltered(line);
