@@ -39,6 +39,15 @@ it('an ad hoc command runs during an outage, and groups the nodes by output and 
   expect(intents.map(({ commands }) => commands)).toEqual(Array(3).fill([['sh', '-c', line]]));
 });
 
+it('the result of an ad hoc command is its exit code, and makes no claim about health', async () => {
+  const { screen, audit } = await openSimulated({ scenario: 'quorum-loss' });
+  await screen.until(LOST_QUORUM);
+  await runAdHocCommand(screen, 'uname');
+  await screen.until('have ended with exit 0');
+  const messages = audit().flatMap(({ message }) => message ?? []);
+  expect(messages).toEqual([...Array(3).fill('exit 0'), 'node01, node02 and node03 have ended with exit 0']);
+});
+
 it('shows the result of a finished node while a second node is unreachable and a third hangs', async () => {
   const { screen, fakeSsh, clock } = await openSimulated({ scenario: 'node-loss' });
   await clock.advance(60_000);
