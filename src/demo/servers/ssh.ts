@@ -145,7 +145,8 @@ export class SshNode {
       const script = separators === undefined ? 'true' : line;
       separators ??= line.split(' ');
       return this.#runScript(channel, script, false, user, (code) => {
-        if (ofErrors !== undefined) {
+        // The client may have closed the session meanwhile.
+        if (ofErrors !== undefined && channel.stderr.writable) {
           channel.stderr.write(ofErrors);
           channel.write(`${ofOutput}${code}${ofOutput}`);
         }

@@ -6,12 +6,14 @@
 
 import type { InstanceState } from '../../model/cluster.ts';
 import { hasNoFault } from '../../model/health-conditions.ts';
-import { isUp } from '../../model/unit-state.ts';
+import { awaitsActivation, isUp } from '../../model/unit-state.ts';
 import { isRefusing } from './check-verdict.ts';
 
 /** Whether the instance can be relied on to serve while another one is down. A mere warning does not prevent that. */
 export const canTakeOver = (instance: InstanceState): boolean => {
-  const { conditions, verdict, reason, unit } = instance;
+  const { conditions, verdict, reason, unit, checks } = instance;
+  // A service that waits for its socket has not been checked, and somebody may have stopped it.
+  if (unit && awaitsActivation(unit) && checks.length > 0) return false;
   const isOnlySlow =
     verdict === 'degraded' && reason?.kind === 'slow' && !conditions.work && !conditions.group;
   return !unit?.container?.isBeingReplaced && (hasNoFault(instance) || isOnlySlow);

@@ -35,8 +35,13 @@ it('no check, command or discovery starts a stopped service, and a running one i
     { name: 'ledger', unit: 'ledger.service', checks: CHECKS },
   ]);
   const session = await operator.open(120, 40);
+  await session.until(/ledger on 1 node is healthy/u);
+  await session.press('1');
   await session.until(/on call/u);
-  expect((await operator.run('status')).exitCode).toBe(0);
+  expect(await operator.run('status')).toMatchObject({
+    exitCode: 0,
+    stdout: expect.stringContaining('on call, not checked'),
+  });
   expect((await operator.run('doctor')).stdout).toMatch(/direct.*ledger\.socket\s+would\s+start/u);
   await operatorWithoutConfig().run('status');
   expect(await unitProperty('node03', 'ledger', 'InactiveExitTimestampMonotonic')).toBe(lastStart);

@@ -1,6 +1,7 @@
 /** Tests a service whose checks are not sent, because its socket unit would start it. */
 
 import { expect, it } from 'vitest';
+import { canTakeOver } from '../../../../src/diagnose/health/serving.ts';
 import { FAILED, type Setup, STOPPED, smallCluster } from '../../act/plan/small-cluster.ts';
 import { type CheckResponder, failingProbe } from '../world.ts';
 
@@ -34,6 +35,10 @@ it('is no fault while it waits for its socket, and says that it was not checked'
     label: 'on call',
     reason: { text: expect.stringContaining('not checked') },
   });
+});
+
+it('is not relied on to take over from a peer', () => {
+  expect([...clusterWith({}).instances.values()].map(canTakeOver)).toEqual([false, true, true]);
 });
 
 it.each<[string, Setup]>([
