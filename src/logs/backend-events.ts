@@ -213,9 +213,11 @@ const addWorkerLine = (log: BalancerLog, pid: string, text: string, atMs: number
   const isFailedCheck = message.startsWith(',');
   if (isFailedCheck) history.failedCheck = { server, text: message };
   else changeServer(history, server, message, atMs);
-  if (!isFailedCheck) changeDrain(history, server, message, atMs);
-  if (message.startsWith(RESTORED))
-    keepEarlierState(history, log.workers.get(log.current ?? '')?.backends.get(backend), server, atMs);
+  const previousHistory = log.workers.get(log.current ?? '')?.backends.get(backend);
+  // A drain that a state file carries over a reload is still the same drain.
+  const keptSinceMs = message.startsWith('remains in') ? previousHistory?.drainedMs.get(server) : undefined;
+  if (!isFailedCheck) changeDrain(history, server, message, keptSinceMs ?? atMs);
+  if (message.startsWith(RESTORED)) keepEarlierState(history, previousHistory, server, atMs);
 };
 
 /**

@@ -29,6 +29,7 @@ import {
 } from '../outcome/requests.ts';
 import { rejectingPool } from '../plan/balancers.ts';
 import { changedInstances } from '../plan/changed-instances.ts';
+import { membersWithRoles } from '../plan/member-votes.ts';
 import { balancerObstacle } from '../plan/peers.ts';
 
 /** The state of the cluster that the gate compares with. */
@@ -61,8 +62,12 @@ const problemsOf = (cluster: Cluster): readonly string[] => [
 
 const isUpToDate = ({ replica }: InstanceState): boolean => replica?.status === 'current';
 
-const votersOf = (cluster: Cluster, { service, needed }: QuorumState): ReadonlySet<NodeName> =>
-  new Set(votesAmong(membersOf(cluster, service), needed).map(({ node }) => node));
+const votersOf = (cluster: Cluster, { service: name, needed }: QuorumState): ReadonlySet<NodeName> => {
+  const service = serviceByName(cluster.topology, name);
+  return new Set(
+    votesAmong(service ? membersWithRoles(cluster, service) : [], needed).map(({ node }) => node),
+  );
+};
 
 /**
  * Records the present state, and keeps whatever was better in the baseline `previous`. The votes of `repaired` targets

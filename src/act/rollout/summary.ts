@@ -5,6 +5,7 @@
 
 import { causeText } from '../../diagnose/reasons/cause-text.ts';
 import type { Action } from '../../model/action.ts';
+import { isAdHoc } from '../../model/actions/custom-command.ts';
 import { isGoodOutcome, verbs } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { hasSubject } from '../../model/finding.ts';
@@ -86,6 +87,9 @@ const fixedSummary = ({ plan, steps }: Rollout, cluster: Cluster): string => {
 export const doneSummary = (rollout: Rollout, cluster: Cluster): string => {
   const { plan, steps } = rollout;
   if (plan.verb === 'fix') return fixedSummary(rollout, cluster);
+  // Nothing is verified after a typed command, so its result makes no claim about health.
+  if (isAdHoc(plan.customCommand))
+    return statement(plan, steps, ['has', 'have'], 'ended with exit 0').join('');
   const unverified = steps.filter(({ action }) => action?.outcome === 'unverified');
   const [result = ''] =
     unverified.length > 0

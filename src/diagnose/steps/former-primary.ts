@@ -20,7 +20,9 @@ const SIGTERM = 15;
 const hasStoppedInOrder = (unit: UnitFacts | undefined): boolean => {
   if (unit?.activeExitMs === undefined || !isInactive(unit) || unit.crashes !== undefined) return false;
   const { execMainCode = EXITED, exitCode = 0 } = unit;
-  return execMainCode === KILLED ? exitCode === SIGTERM : execMainCode === EXITED && [0, 128 + SIGTERM].includes(exitCode);
+  return execMainCode === KILLED
+    ? exitCode === SIGTERM
+    : execMainCode === EXITED && [0, 128 + SIGTERM].includes(exitCode);
 };
 
 /** The earliest time, by this host's clock, from which the member is known to have been the primary, ms. */

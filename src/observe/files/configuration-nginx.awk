@@ -34,6 +34,7 @@ function directive(   name) {
   else if (name == "ssl") print name fields(2, "^on$");
   else if (name == "server") print name field(address(word[2])) fields(3, "^(backup|down|max_fails=[0-9]+|fail_timeout=[0-9a-z]+)$");
   else if (name ~ /^(proxy|fastcgi|uwsgi|scgi|grpc|memcached)_pass$/) print "pass" field(address(word[2]));
+  else if (name == "hash" && word[2] !~ /^[$]((binary_|realip_)?remote_addr|proxy_protocol_addr|http_x_(forwarded_for|real_ip))([$]remote_port)?$/) print "hash_by_key";
   else if (name == "return" || name == "stub_status") print name;
   else if (name == "rewrite" && word[2] ~ /^\^?\/?\(?([.][*])?\)?[$]?$/ && redirects()) print "return";
 }

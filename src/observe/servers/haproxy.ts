@@ -109,7 +109,7 @@ const routingOf = (settings: readonly Directive[]): PoolRouting => {
   };
 };
 
-const backendOf = ({ name, settings }: Proxy): Backend & PoolRouting => {
+const backendOf = ({ name, settings }: Proxy): Backend => {
   const servers: BackendServer[] = [];
   let defaultOptions: readonly string[] = [];
   for (const { name: keyword, args } of directivesNamed(

@@ -197,6 +197,8 @@ const failTimeoutMsOf = (options: readonly string[]): number =>
 
 const upstreamGroupOf = ({ args: [name = ''], children }: Directive): Backend => ({
   name: cleanName(name),
+  // The script prints this for a `hash` of anything but the client's address.
+  ...(hasDirective(children, 'hash_by_key') && { isKeyed: true }),
   servers: directivesNamed(children, 'server').map(({ args: [address = '', ...options] }, _, servers) => {
     const { host, port = 80, path } = parseAddress(address);
     const isDisabled = options.includes('down');

@@ -1,5 +1,6 @@
 /** What plasmatop knows about a web server or load balancer from its configuration. All texts are sanitised. */
 
+import type { PoolRouting } from '../../model/backends.ts';
 import type { ConfigurationProblem, LogConfiguration, LogSyntax } from '../../model/server-configuration.ts';
 
 export type Syntax = LogSyntax | 'caddy';
@@ -36,7 +37,7 @@ export type BackendServer = {
   readonly failTimeoutMs?: number;
 };
 
-export type Backend = { readonly name: string; readonly servers: readonly BackendServer[] };
+export type Backend = PoolRouting & { readonly name: string; readonly servers: readonly BackendServer[] };
 
 /** A `frontend` or `listen` section of HAProxy. */
 export type Listener = {

@@ -36,7 +36,9 @@ it('an ad hoc command runs during an outage, and groups the nodes by output and 
   await screen.until(/node\[02-03\] \(2\): exit 3\s+6\.1\.0\S+\s+node01 \(1\): exit 0/u, 1000);
   await screen.until(/node02: exit 3; 1 other step did not succeed/u, 1000);
   const intents = audit().filter(({ phase }) => phase === 'intent');
-  expect(intents.map(({ commands }) => commands)).toEqual(Array(3).fill([['sh', '-c', line]]));
+  expect(intents.map(({ commands }) => commands)).toEqual(
+    Array(3).fill([['sh', '-c', line.replace(/x{80}/u, '***')]]),
+  );
 });
 
 it('the result of an ad hoc command is its exit code, and makes no claim about health', async () => {
@@ -125,7 +127,7 @@ it('sends a password to the nodes, but keeps it out of the audit log and the rec
     })
     .join('\n');
   for (const stored of [JSON.stringify(audit()), recording]) {
-    expect(stored.match(/mysql -p'\*+' shop/u)).not.toBeNull();
+    expect(stored.match(/mysql -p\*{3} \*{3}/u)).not.toBeNull();
     expect(stored.match(/.{0,40}swordfish/u)?.[0]).toBeUndefined();
   }
 });

@@ -167,3 +167,11 @@ describe('a "server is DOWN" message forged through a request header', () => {
     expect(stateWith(entry)).toBeUndefined();
   });
 });
+
+test('a drain that a state file carries over a reload keeps its time', () => {
+  const entries = entriesUntil('', '2.6.12-state-file');
+  const log = newBalancerLog();
+  for (const [atMs, entry] of entries.entries()) addBalancerEntry(log, { ...entry, atMs });
+  const sinceMs = entries.findIndex(({ text }) => text.includes('web/spare enters drain'));
+  expect(drainsIn(log)).toEqual([{ backend: 'web', name: 'spare', sinceMs }]);
+});

@@ -51,6 +51,12 @@ export type Group = {
   readonly isPaused?: true;
   /** Only the first member of a `quorum` group has a vote. The others may report that they have none. */
   readonly soleVoter?: 'reported' | 'unreported';
+  /** Somebody else has stopped the stopped members, and needs them to stay down. By default, the operator has. */
+  readonly hasForeignStops?: true;
+  /** Each running member keeps files in a folder that its stop erases. The ssh account may be unable to list it. */
+  readonly queuedFiles?: 'listed' | 'closed';
+  /** Each member was started for another queue, and so replaces no other. */
+  readonly hasSeparateQueues?: true;
 };
 
 /**
@@ -68,7 +74,9 @@ export type Harm =
   | 'data lost'
   | 'two primaries'
   | 'work repeated'
-  | 'writes wait';
+  | 'writes wait'
+  | 'stop undone'
+  | 'files erased';
 
 const hasCondition =
   (...conditions: readonly Condition[]) =>
@@ -154,6 +162,15 @@ const afterStart = (kind: GroupKind, { role, condition }: Member): Member => ({
   condition: condition === 'drained' ? condition : 'healthy',
 });
 
+/** The harm that an operation does to one member, whatever the others do. */
+const harmToMember = (group: Group, member: Member, operation?: Operation): Harm | undefined => {
+  if (group.hasForeignStops && member.condition === 'stopped' && isStartedBy(member, operation))
+    return 'stop undone';
+  if (!isStoppedBy(member, operation)) return undefined;
+  if (group.queuedFiles && !isDown(member)) return 'files erased';
+  return group.hasSeparateQueues && isHealthy(member) ? 'last working instance lost' : undefined;
+};
+
 /**
  * Returns the first harm that the batches do, or undefined. Each batch is assumed to repair the members that it starts,
  * because a rollout does not continue otherwise.
@@ -175,6 +192,7 @@ export const harmOf = (group: Group, [batch, ...laterBatches]: readonly Batch[])
       : undefined;
   });
   return (
+    members.map((member, index) => harmToMember(group, member, batch.get(index))).find(Boolean) ??
     harmOfStops(group, during, after) ??
     harmsOfStarts.find(Boolean) ??
     harmOf({ ...group, members: after }, laterBatches)

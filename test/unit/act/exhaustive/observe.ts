@@ -10,6 +10,7 @@ import type { Observation, ProbeResult, UnitFacts, UnitSettings } from '../../..
 import { expectedTargets } from '../../../../src/model/topology/graph.ts';
 import type { Topology } from '../../../../src/model/topology.ts';
 import { containerFacts } from '../../../../src/observe/containers/container-facts.ts';
+import { commandDigester } from '../../../../src/observe/processes/command-lines.ts';
 import { topologyFromYaml } from '../../diagnose/shop.ts';
 import {
   afterPoll,
@@ -25,6 +26,7 @@ import {
 } from '../../diagnose/world.ts';
 import { containerWith, EXITED } from '../../observe/inspected-container.ts';
 import { configuredServers, loggedServers, poolServer } from '../plan/balancer-facts.ts';
+import { ownStopOf } from '../plan/small-cluster.ts';
 import { IDLE_NODE } from '../world.ts';
 import {
   type Condition,
@@ -284,6 +286,31 @@ const preConfirmationObservations = (node: string, member: Member, atMs: number)
   },
 ];
 
+/** Returns the rest of what is read before a confirmation: who stopped the member, its files, and its command line. */
+const memberObservations = (
+  group: Group,
+  node: string,
+  member: Member,
+  index: number,
+): readonly Observation[] => {
+  if (member.condition === 'stopped') return group.hasForeignStops ? [] : [ownStopOf(node)];
+  if (isDown(member) || isUnread(member)) return [];
+  const run = { unit: MEMBER_UNIT, invocation: 'first' };
+  const folder = {
+    ...run,
+    setting: 'PrivateTmp',
+    path: '/tmp',
+    hasFiles: group.queuedFiles === 'listed',
+  } as const;
+  const queue = group.hasSeparateQueues ? index : 0;
+  const commands = [commandDigester([node])(`app --name ${node} --queue ${queue}`)];
+  const contents = { ...run, programs: ['app'], detached: [], listensOnNetwork: true, sockets: [], commands };
+  return [
+    { kind: 'unitFolders', node, response: { folders: group.queuedFiles ? [folder] : [] } },
+    { kind: 'unitContents', node, response: { units: [contents] } },
+  ];
+};
+
 const balancerObservations = ({ kind, members }: Group, atMs: number): readonly Observation[] => {
   if (kind !== 'balanced') return [];
   const node = BALANCER_NODE;
@@ -355,7 +382,14 @@ const afterPhases = (group: Group, phases: readonly (readonly Member[])[], initi
   const members = phases.at(-1);
   if (members === undefined) return initialWorld;
   const earlier = phases.slice(0, -1);
-  const key = JSON.stringify([{ ...group, members: [] }, unreadNodesOf(group), initialWorld.nowMs, earlier]);
+  // These three show only in the readings before a confirmation.
+  const { hasForeignStops: _stops, queuedFiles: _files, hasSeparateQueues: _queues, ...history } = group;
+  const key = JSON.stringify([
+    { ...history, members: [] },
+    unreadNodesOf(group),
+    initialWorld.nowMs,
+    earlier,
+  ]);
   const before = worldCache.get(key) ?? afterPhases(group, earlier, initialWorld);
   worldCache.set(key, before);
   return afterPhase(before, { ...group, members: members.map((member) => ({ ...member })) });
@@ -376,7 +410,10 @@ export const observedCluster = (group: Group, opened: ConsoleOpened): Cluster =>
   const collectorResults = members.flatMap((member, index) =>
     member.condition === 'unreachable'
       ? []
-      : preConfirmationObservations(nodeName(index + 1), member, world.nowMs),
+      : [
+          ...preConfirmationObservations(nodeName(index + 1), member, world.nowMs),
+          ...memberObservations(group, nodeName(index + 1), member, index),
+        ],
   );
   return evaluateWorld(withObservations(world, collectorResults));
 };

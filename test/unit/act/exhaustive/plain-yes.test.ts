@@ -141,6 +141,25 @@ describe.each<ConsoleOpened>(['before', 'after'])('in a console that was opened 
     },
   );
 
+  it.each<[string, Partial<Group>, Harm, readonly GroupKind[]]>([
+    ["undoes somebody else's stop", { hasForeignStops: true }, 'stop undone', GROUP_KINDS],
+    ['erases files that were listed', { queuedFiles: 'listed' }, 'files erased', ['stateless', 'quorum']],
+    ['erases files in a closed folder', { queuedFiles: 'closed' }, 'files erased', ['stateless', 'quorum']],
+    [
+      'relies on a worker for another queue',
+      { hasSeparateQueues: true },
+      'last working instance lost',
+      ['balanced'],
+    ],
+  ])('no plain yes %s', (_, traits, harm, kinds) => {
+    const groups = kinds
+      .slice(0, isQuick ? 2 : undefined)
+      .flatMap((kind) => groupsOf(kind, opened))
+      .filter(({ members }) => isQuickState(members, 'after'))
+      .map((group) => ({ ...group, ...traits }));
+    expectNoHarmOnPlainYes(groups, opened, harm);
+  });
+
   it('no plain yes stops the writes of a paused group', () => {
     const groups = groupsOf('failover', isQuick ? 'after' : opened).map(
       (group): Group => ({ ...group, synchronous: 'reported', isPaused: true }),

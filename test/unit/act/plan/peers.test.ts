@@ -255,7 +255,14 @@ it('a peer in maintenance counts only if the target is in maintenance too', () =
 });
 
 it('a peer that logs new errors does not count, although its checks pass', () => {
-  const error = { unit: 'app.service', text: 'error: no queue', priority: 3, isNew: true, perMinute: 60, sinceMs: START_MS };
+  const error = {
+    unit: 'app.service',
+    text: 'error: no queue',
+    priority: 3,
+    isNew: true,
+    perMinute: 60,
+    sinceMs: START_MS,
+  };
   const errorsOn = (node: string): Setup => ({
     observations: [{ kind: 'logErrors', node, response: { errors: [error] } }],
   });

@@ -24,6 +24,7 @@ import {
   withObservations,
   worldWithNodes,
 } from '../../diagnose/world.ts';
+import { ownStopOf } from './small-cluster.ts';
 
 const ROLE_CHECK = { id: 'role', kind: 'http', port: 80, fields: [{ name: 'role', role: 'member-role' }] };
 const REPLICATION_CHECK = {
@@ -95,6 +96,7 @@ const simulate = (program: keyof typeof PROGRAMS, ...phases: readonly (readonly 
         : { ...before, ...(hasChanged && (state === 'stopped' ? stopped : started)) };
     units.set(node, currentUnit);
     return [
+      ownStopOf(node, 'db', currentUnit.invocation),
       { kind: 'connection', node, connection: { state: 'up', sinceMs: START_MS } },
       {
         kind: 'units',

@@ -136,16 +136,16 @@ export const planOn = (
   return planAction({ cluster, verb, target, sudo: false, ...overrides });
 };
 
-/** The record that this operator has stopped the first run of `app` on the node with plasmatop. */
-export const ownStopOf = (node: string): Observation => ({
+/** The record that this operator has stopped a run of the service on the node with plasmatop. */
+export const ownStopOf = (node: string, service = 'app', invocation = 'first'): Observation => ({
   kind: 'ownStops',
   node,
   response: [
     {
-      target: { kind: 'instance', service: 'app', node },
+      target: { kind: 'instance', service, node },
       by: 'ops',
       untilMs: 0,
-      runs: new Map([['app.service', 'first']]),
+      runs: new Map([[`${service}.service`, invocation]]),
     },
   ],
 });

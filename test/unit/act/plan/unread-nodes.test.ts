@@ -4,7 +4,9 @@ import { expect, it } from 'vitest';
 import { planRequest } from '../../../../src/act/rollout/fix.ts';
 import { selectInventoryNodes } from '../../../../src/config/inventory.ts';
 import type { Cluster } from '../../../../src/model/cluster.ts';
-import { planOn, STOPPED, smallCluster } from './small-cluster.ts';
+import { ownStopOf, planOn, STOPPED, smallCluster } from './small-cluster.ts';
+
+const AFTER_OWN_STOP = { snapshot: { monotonicMs: 900_000 }, observations: [ownStopOf('node01')] };
 
 const stoppedOnNode01 = (unit: string): Cluster =>
   smallCluster({ nodes: 1, services: { app: { unit } }, units: { 'app@node01': STOPPED } });
@@ -61,7 +63,7 @@ it('unknown software may have been moved to an unread node', () => {
 it('unknown software may have been moved to a node on which it first started after the stop', () => {
   const nameIfPeerStartedAt = (activeEnterMs: number) => {
     const units = { 'app@node01': { ...STOPPED, activeExitMs: 500_000 }, 'app@node02': { activeEnterMs } };
-    return planOn(smallCluster({ units, snapshot: { monotonicMs: 900_000 } }), 'start').confirmationText;
+    return planOn(smallCluster({ units, ...AFTER_OWN_STOP }), 'start').confirmationText;
   };
   expect([nameIfPeerStartedAt(600_000), nameIfPeerStartedAt(1000)]).toEqual(['app', undefined]);
 });
@@ -71,7 +73,7 @@ it('unknown software that ran on two nodes at once may start while a third node 
     'app@node01': { ...STOPPED, activeExitMs: 500_000 },
     'app@node02': { activeEnterMs: 1000 },
   };
-  const cluster = smallCluster({ units, snapshot: { monotonicMs: 900_000 } });
+  const cluster = smallCluster({ units, ...AFTER_OWN_STOP });
   const unread = { name: 'node03', address: 'node03', services: [], ports: new Map(), tags: [] };
   const inventory = { ...cluster.inventory, nodes: [...cluster.inventory.nodes, unread] };
   expect(planOn({ ...cluster, inventory }, 'start').confirmationText).toBeUndefined();
