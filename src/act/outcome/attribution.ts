@@ -21,7 +21,7 @@ import { poolMemberships } from '../plan/balancers.ts';
 import { changedInstances } from '../plan/changed-instances.ts';
 
 /** Returns the instances whose access logs show the work of the plan's services: themselves, and their local proxies. */
-const frontsOf = (cluster: Cluster, { changes }: Plan): readonly InstanceState[] =>
+export const frontsOf = (cluster: Cluster, { changes }: Plan): readonly InstanceState[] =>
   changedInstances(cluster, changes).flatMap((instance) => withLocalProxies(cluster, instance));
 
 /** Whether the failures in the log of `proxy` may be those of `server`, as when one nginx balances over the others. */

@@ -12,14 +12,14 @@ import {
   servicesWithFailures,
 } from '../../diagnose/signals/requests.ts';
 import type { Plan } from '../../model/action.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { isSshUp, membersOf } from '../../model/lookup.ts';
 import { formatAge } from '../../model/text/durations.ts';
 import { allDependencies } from '../../model/topology/graph.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import { changedInstances } from '../plan/changed-instances.ts';
-import { isFaultOfPeers, newOwnFailures } from './attribution.ts';
+import { frontsOf, isFaultOfPeers, newOwnFailures } from './attribution.ts';
 import { type Waiting, waiting } from './settle.ts';
 import { hasWeakChecks } from './unit-status.ts';
 import { type Look, type Turn, type Verifier, worsened } from './verifier.ts';
@@ -110,10 +110,10 @@ export const hasOwnFailingRequests = (cluster: Cluster, { changes }: Plan): bool
 };
 
 /**
- * The nodes whose access logs do not show yet how requests fare after a change that ended at `sinceMs`: they were not
+ * The instances whose access logs do not show yet how requests fare after a change that ended at `sinceMs`: they were not
  * read long enough after it, some requests have just begun to fail, or a failure has paused and may be over.
  */
-export const nodesAwaitingRequests = (cluster: Cluster, sinceMs: number): ReadonlySet<NodeName> => {
+const instancesAwaitingRequests = (cluster: Cluster, sinceMs: number): readonly InstanceState[] => {
   const awaited = instanceTraffic(cluster).filter(({ atMs, perSecond, failures }) => {
     const isUndecided = failures.some(({ novelty, lastMs }) => {
       if (novelty === 'suspected') return lastMs > sinceMs;
@@ -123,7 +123,22 @@ export const nodesAwaitingRequests = (cluster: Cluster, sinceMs: number): Readon
     });
     return perSecond > 0 && (atMs < sinceMs + REQUESTS_WINDOW_MS || isUndecided);
   });
-  return new Set(awaited.map(({ instance }) => instance.node));
+  return awaited.map(({ instance }) => instance);
+};
+
+/** The nodes of the `instancesAwaitingRequests`. */
+export const nodesAwaitingRequests = (cluster: Cluster, sinceMs: number): ReadonlySet<NodeName> =>
+  new Set(instancesAwaitingRequests(cluster, sinceMs).map(({ node }) => node));
+
+/** Whether other nodes keep failing, while the plan's own logs already show that its node does not. */
+const isCleared = (cluster: Cluster, plan: Plan, sinceMs: number): boolean => {
+  const awaitedIds = new Set(instancesAwaitingRequests(cluster, sinceMs).map(({ id }) => id));
+  const failing = failingRequests(cluster);
+  return (
+    failing.length > 0 &&
+    failing.every((one) => isFaultOfPeers(cluster, plan, one, sinceMs)) &&
+    frontsOf(cluster, plan).every(({ id }) => !awaitedIds.has(id))
+  );
 };
 
 /** Whether there are `nodesAwaitingRequests`, and the time limit, which counts from `waitsSinceMs`, is not over. */
@@ -132,11 +147,13 @@ export const awaitsRequests = (cluster: Cluster, sinceMs: number, waitsSinceMs =
 
 /** The wait for access logs that do not show yet how requests fare after `endedMs`; undefined if they do. */
 export const accessLogWait = (
-  { options }: Pick<Turn, 'options'>,
+  { options, plan }: Pick<Turn, 'options' | 'plan'>,
   { cluster, sinceMs, waitedMs, nowMs }: Look,
   endedMs: number,
 ): Waiting | undefined => {
   if (waitedMs >= REQUESTS_WAIT_MS || !awaitsRequests(cluster, endedMs, sinceMs)) return undefined;
+  // The log of a failing node never settles, and a rollout drains that node only after this step.
+  if (isCleared(cluster, plan, endedMs)) return undefined;
   return waiting({
     progress: 'healthy, waiting for the access logs to show the result',
     // One reading does not show whether a few failures are over, and the next scheduled one may be ten seconds away.

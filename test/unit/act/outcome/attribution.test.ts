@@ -3,7 +3,11 @@
 import { describe, expect, it } from 'vitest';
 import { laterFailures } from '../../../../src/act/outcome/attribution.ts';
 import { succeeded } from '../../../../src/act/outcome/goal.ts';
-import { blamedRequestsText, peerRequestsVerifier } from '../../../../src/act/outcome/requests.ts';
+import {
+  accessLogWait,
+  blamedRequestsText,
+  peerRequestsVerifier,
+} from '../../../../src/act/outcome/requests.ts';
 import { runVerifier } from '../../../../src/act/outcome/verifier.ts';
 import type { Cluster } from '../../../../src/model/cluster.ts';
 import type { UnitTraffic } from '../../../../src/model/traffic.ts';
@@ -38,6 +42,16 @@ describe('a restart on node02', () => {
     ['the proxy, which the other node has begun to show too', false, [SUSPECTED, WORKS, PROXY_FAILS]],
   ])('is blamed for failures on %s: %s', (_, expected, traffic) => {
     expect(isBlamed(site(...traffic))).toBe(expected);
+  });
+
+  it('waits for its own log, but not for that of a node that keeps failing', () => {
+    const waits = (own: Traffic): boolean => {
+      const cluster = site(FAILS, own);
+      const turn = verificationOf({ cluster: () => cluster }, planOn(cluster, 'restart', 'web@node02'));
+      const look = { cluster, nowMs: cluster.atMs, sinceMs: cluster.atMs, waitedMs: 0 };
+      return accessLogWait(turn, look, SINCE_MS) !== undefined;
+    };
+    expect([waits(WORKS), waits({ ...WORKS, atMs: START_MS + 10_000 })]).toEqual([true, false]);
   });
 
   it('is blamed for its own failures although the other node had the same ones before', () => {
