@@ -23,11 +23,7 @@ const RECOVERY_MS = 60_000;
 const RETRY_MS = 5000;
 
 /** Returns the requests for the running members that have these units on the node. A sole member is always needed. */
-export const stopRequests = (
-  cluster: Cluster,
-  node: string,
-  units: readonly UnitName[],
-): readonly CheckTarget[] =>
+const stopRequests = (cluster: Cluster, node: string, units: readonly UnitName[]): readonly CheckTarget[] =>
   instancesWithUnits(cluster, node, units).flatMap(({ service, unit, checks }): CheckTarget | [] => {
     const request = serviceByName(cluster.topology, service)?.beforeStop;
     if (request === undefined || !isUp(unit) || membersOf(cluster, service).length < 2) return [];
@@ -40,7 +36,7 @@ export const stopRequests = (
     return { ...target, id: `${target.instance}#before-stop`, spec };
   });
 
-export const answerIn = ({ spec }: CheckTarget, result: ProbeResult): StopAnswer['answer'] => {
+const answerIn = ({ spec }: CheckTarget, result: ProbeResult): StopAnswer['answer'] => {
   if (!result.ok) return isWrongResponse(result.failure.kind) ? 'needed' : 'none';
   return interpretResponse(spec, result).reason === undefined ? 'dispensable' : 'needed';
 };
