@@ -6,7 +6,7 @@ import { cluesOf, evidenceOfHeadline } from '../../diagnose/clues/clues.ts';
 import { diagnosticsRows } from '../../diagnose/clues/diagnostics.ts';
 import { evidenceChainOf } from '../../diagnose/clues/evidence.ts';
 import { unitDiagnosticsOf } from '../../diagnose/health/diagnostics.ts';
-import { hasInstanceOnCall } from '../../diagnose/health/on-call.ts';
+import { isAnyOnCall } from '../../diagnose/health/on-call.ts';
 import { capabilityLabel } from '../../diagnose/impact/capabilities.ts';
 import { requestPath } from '../../diagnose/impact/request-path.ts';
 import { claimOf } from '../../diagnose/link/claims.ts';
@@ -217,7 +217,7 @@ const serviceTable = (cluster: Cluster): readonly string[] => {
       isPortOnly(serviceByName(topology, service.name)) &&
       !isCheckedByDocker(instancesOf(cluster, service.name)) &&
       'only its port is checked';
-    const onCall = hasInstanceOnCall(cluster, service.name) && 'on call, not checked';
+    const onCall = isAnyOnCall(instancesOf(cluster, service.name), cluster.facts) && 'on call, not checked';
     const reason = [reasonText(service.reason), onCall || caveat].filter(Boolean).join('; ');
     rows.push([service.name, service.verdict, reason || '-', ...cells]);
   }

@@ -1,10 +1,8 @@
 /** Recognises a service that waits for the first connection to its socket, so that none of its checks is sent. Pure. */
 
 import { isWithheld } from '../../model/checks/failures.ts';
-import type { ClusterHealth } from '../../model/cluster.ts';
-import { instancesOf } from '../../model/lookup.ts';
+import type { ClusterFacts, InstanceState } from '../../model/cluster.ts';
 import type { UnitFacts } from '../../model/observation.ts';
-import type { ServiceName } from '../../model/topology.ts';
 import { awaitsActivation } from '../../model/unit-state.ts';
 import type { InstanceInput } from './evaluation-input.ts';
 
@@ -19,9 +17,9 @@ export const isOnCall = (
   checkIds.length > 0 &&
   checkIds.every((id) => isWithheld(checks.get(id)?.last));
 
-/** Whether an instance of the service counts as healthy although its checks were not sent. */
-export const hasInstanceOnCall = (cluster: ClusterHealth, service: ServiceName): boolean =>
-  instancesOf(cluster, service).some(
+/** Whether one of the instances counts as healthy although its checks were not sent. */
+export const isAnyOnCall = (instances: readonly InstanceState[], facts: ClusterFacts): boolean =>
+  instances.some(
     ({ verdict, checks }) =>
-      verdict === 'ok' && checks.some(({ id }) => isWithheld(cluster.facts.checks.get(id)?.last)),
+      verdict === 'ok' && checks.some(({ id }) => isWithheld(facts.checks.get(id)?.last)),
   );

@@ -19,7 +19,7 @@ import { blindSpotSentence } from '../blind-spots.ts';
 import { detectorOf } from '../detectors/list.ts';
 import { watchedServices } from '../detectors/progress.ts';
 import { firstCrashSentence, recurringSentence, worksBetweenEpisodes } from '../detectors/recurring.ts';
-import { hasInstanceOnCall } from '../health/on-call.ts';
+import { isAnyOnCall } from '../health/on-call.ts';
 import { claimOf } from '../link/claims.ts';
 import { STRENGTH, strengthOf } from '../link/strength.ts';
 import { isFault } from '../rank.ts';
@@ -61,7 +61,7 @@ export const checkCoverageText = (cluster: ClusterHealth): string | undefined =>
 
 const onCallText = (cluster: ClusterHealth): string | undefined => {
   const titles = watchedServices(cluster).flatMap(({ name, title }) =>
-    hasInstanceOnCall(cluster, name) ? title : [],
+    isAnyOnCall(instancesOf(cluster, name), cluster.facts) ? title : [],
   );
   return titles.length === 0
     ? undefined

@@ -1,5 +1,6 @@
 /** Builds the texts and the guide lines of the rows in the tree of services. Pure. */
 
+import { isAnyOnCall } from '../../diagnose/health/on-call.ts';
 import { reasonCell, reasonText, shortText } from '../../diagnose/reasons/text.ts';
 import type { Theme, Tone } from '../../hooks/screen/theme.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
@@ -153,7 +154,8 @@ export const asideText = (row: ServiceRow, facts: ClusterFacts, columns: number)
   // systemd's state and an open port are weak evidence of health, so the row says if there is no other.
   const evidence = hasNoCheck ? managerName(row.service.unit) : isPortOnly(row.service) && 'port';
   const note = evidence && !isCheckedByDocker(row.instances) ? `${evidence} only` : reportedText(row, facts);
-  const visibleNote = row.state.verdict === 'ok' ? note : '';
+  const okNote = isAnyOnCall(row.instances, facts) ? 'on call' : note;
+  const visibleNote = row.state.verdict === 'ok' ? okNote : '';
   return width(visibleNote) <= columns ? visibleNote : '';
 };
 

@@ -47,7 +47,8 @@ it('no check, command or discovery starts a stopped service, and a running one i
   expect(await unitProperty('node03', 'ledger', 'InactiveExitTimestampMonotonic')).toBe(lastStart);
 
   await onHost('node03', 'systemctl', 'start', 'ledger');
-  await session.until(/ledger.* \d+ ?ms/u);
+  await session.until(/^(?!.*on call).*ledger +● ok/su);
+  expect((await operator.run('doctor')).stdout).not.toContain('not checked');
 });
 
 it('a stop of Docker while its client is starting is not undone', async () => {
