@@ -13,6 +13,12 @@ checks:
     fields:
       # Most nodes run an agent that is no server, and has no vote.
       - { name: '$[?!$.server].ok', role: member-role, roles: { true: non-voter, false: non-voter } }
+  # The servers that vote, including those on nodes that nobody watches. With "stale", it needs no leader.
+  - id: peers
+    kind: http
+    port: 4646
+    path: /v1/status/peers?stale
+    fields: [{ name: '$[*]', role: cluster-size }]
   # With access control, only this one needs a token.
   - id: agent
     kind: http
@@ -24,12 +30,6 @@ checks:
         role: member-role
         roles: { Leader: leader, Follower: follower, Candidate: candidate }
       - { name: $.stats.raft.latest_configuration, role: members }
-  # The servers that vote, including those on nodes that nobody watches. With "stale", it needs no leader.
-  - id: peers
-    kind: http
-    port: 4646
-    path: /v1/status/peers?stale
-    fields: [{ name: '$[*]', role: cluster-size }]
 quorum: {}
 group: { check: agent, field: $.config.Region }
 impact:

@@ -41,7 +41,6 @@ export const VOTING_INSTALLATIONS: Readonly<Record<string, string>> = {
   mysql: 'in a Galera cluster',
   'nats-server': 'with JetStream',
   patroni: 'with `synchronous_mode_strict`',
-  'rabbitmq-server': 'with Khepri as the metadata store',
   vault: 'with Raft storage',
 };
 

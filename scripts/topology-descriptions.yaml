@@ -127,6 +127,7 @@ backend:
 quorum:
   check: The id of the check that reports the role of each member.
   documented: The quorum that the cluster's documentation states, such as 3/5, for display.
+  guess: If true, nothing reports who votes. The quorum explains failures, but interrupting a running member needs the typed name.
   votes: The number of votes that are needed. The default is a majority.
 
 impact:
@@ -190,7 +191,7 @@ samples:
 
 fields:
   name: A JSON key, a JSONPath, a Prometheus metric, or the beginning of a line.
-  role: How the value is evaluated. status must have a healthy value. fault must be absent, or must not match. connection is the state of a connection to another service. member-role is the member's role. cluster-size counts the members. position is the position in the replication log. replicas counts the connected replicas. replication-id identifies the history of the data. cluster-id is the same on all members of one cluster. primary-host and primary-port name the server that a replica follows. reason is the program's own explanation of an unhealthy status. info is only displayed.
+  role: How the value is evaluated. status must have a healthy value. fault must be absent, or must not match. connection is the state of a connection to another service. member-role is the member's role. no-takeover says that the member cannot replace a primary or a synchronous replica. cluster-size counts the members. position is the position in the replication log. replicas counts the connected replicas. replication-id identifies the history of the data. cluster-id is the same on all members of one cluster. primary-host and primary-port name the server that a replica follows. reason is the program's own explanation of an unhealthy status. info is only displayed.
   equals: The healthy value for status and connection, or the unhealthy value for fault.
   oneOf: A list of values, in place of equals.
   warning: For status, the values that mean a warning instead of an error.

@@ -17,6 +17,8 @@ export const unitInspectionSchema = z.object({
   lastError: z.object({ invocation: z.string().optional(), message: z.string() }).optional(),
   /** The children that run the main process's program, each with the pids in its arguments, as after HAProxy's `-sf`. */
   workers: z.array(z.object({ pid: z.number(), namedPids: z.array(z.number()) })),
+  /** The processes that have no parent in their unit; absent unless they were requested and could be read. */
+  topProcesses: z.array(z.object({ unit: z.string(), ageMs: z.number() })).optional(),
 });
 export type UnitInspection = Shape<typeof unitInspectionSchema>;
 

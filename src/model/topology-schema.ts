@@ -121,6 +121,8 @@ const serviceSchema = z.object({
   proxySyntax: z.enum(['nginx', 'apache', 'haproxy', 'caddy']).optional(),
   /** The software supports asynchronous replicas according to `known/`, even if none is watched. */
   supportsReplicas: z.boolean().optional(),
+  /** The topology itself has `interchangeable: true`. The default of `known/` cannot speak for the files of a server. */
+  isDeclaredInterchangeable: z.boolean().optional(),
   /** These three have the same meaning as in `known/`, from which they come. */
   configTest: configTestBlock(VALUES, text).optional(),
   keepsOldConfiguration: z.boolean().optional(),

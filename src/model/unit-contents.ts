@@ -1,6 +1,6 @@
 /** The programs and sockets of a node's running units, which their unit files do not reveal. */
 import * as z from 'zod';
-import type { Shape } from './schema.ts';
+import { mapOf, type Shape } from './schema.ts';
 
 const commandDigestSchema = z.array(z.array(z.string()));
 /** For each word of a command line: its digest, and that of the word without the node's own name or address. */
@@ -22,11 +22,13 @@ const unitSchema = z.object({
   mayListen: z.literal(true).optional(),
   /** The paths of the listening Unix sockets that are named after it. */
   sockets: z.array(z.string()),
-  /** Its commands and its `Environment=`; absent for a unit that is not compared with its peers by these. */
-  commands: z.array(commandDigestSchema).optional(),
 });
 /** All texts are sanitised. */
 export type UnitContents = Shape<typeof unitSchema>;
 
 /** `units` is absent if the node did not answer. */
-export const unitContentsSchema = z.object({ units: z.array(unitSchema).optional() });
+export const unitContentsSchema = z.object({
+  units: z.array(unitSchema).optional(),
+  /** The commands and the `Environment=` of each unit that is compared with its peers by these, even if it is down. */
+  commands: mapOf(z.string(), z.array(commandDigestSchema)).optional(),
+});

@@ -185,7 +185,7 @@ const SIGKILL = 9;
  * The values of `execMainCode`, which is systemd's `ExecMainCode`. All values above `CLD_EXITED` stand for a signal.
  */
 export const CLD_EXITED = 1;
-const CLD_KILLED = 2;
+export const CLD_KILLED = 2;
 
 /** Whether the process ended by itself. If it was killed from outside, its last log lines are not the reason. */
 export const failedByItself = ({ result, exitCode, execMainCode }: Result): boolean =>
@@ -282,6 +282,10 @@ export const hasLostMainProcess = (unit: UnitFacts): boolean => {
   const hasEndedBadly = execMainCode > CLD_EXITED || (execMainCode === CLD_EXITED && !hasSucceeded(unit));
   return isRunning(unit) && type !== 'oneshot' && mainPid === undefined && hasEndedBadly;
 };
+
+/** Whether a daemon runs in the unit, and systemd does not know its main process, as with an init script. */
+export const isUntrackedDaemon = (unit: UnitFacts): boolean =>
+  hasProcesses(unit) && unit.type === 'forking' && unit.mainPid === undefined;
 
 /** Whether the unit is a triggered one-shot job, such as a backup or a certificate renewal. */
 export const isTriggeredOneshot = ({ type, triggers }: UnitFacts): boolean =>

@@ -32,7 +32,7 @@ const FIRST_EPHEMERAL_PORT = 32_768;
 /** The pause between two inspections. Errors that belong to a normal start have ended after this time. */
 const SETTLE_MS = 5000;
 /** An inspection that takes longer than this counts as failed, ms. */
-const READING_MS = 30_000;
+export const READING_MS = 30_000;
 const ABOUT_RELOAD = /reload|config/iu;
 const QUOTE_CHARS = 120;
 const COMPARED_VERBS: readonly Verb[] = ['restart', 'rerun', 'reload'];
@@ -72,7 +72,7 @@ export const comparedUnits = (
 });
 
 /** Gives access to the inspections of the requested units. */
-const inspectorOf = ({ options, plan, signal }: Turn, request: InspectionRequest) => ({
+export const inspectorOf = ({ options, plan, signal }: Turn, request: InspectionRequest) => ({
   /** The newest one, if it is from `sinceMs` on. `earlier` never counts, even after the clock was set back. */
   since: ({ facts }: Cluster, sinceMs: number, earlier?: UnitInspection): UnitInspection | undefined =>
     facts.inspections

@@ -19,6 +19,7 @@ import { comparedUnits, jobLogVerifier, logVerifier, portVerifier } from './regr
 import { readPeersBefore, rejoinVerifier } from './rejoin.ts';
 import { outageEndVerifier, peerRequestsVerifier, requestVerifier } from './requests.ts';
 import { type TrackedAction, trackAction } from './track.ts';
+import { untrackedProcessVerifier } from './untracked-processes.ts';
 import { type Baseline, type Verification, type Verifier, verify } from './verifier.ts';
 
 /** Reads what the result of an action is compared with. `limitWait` may stop waiting for a slow node. Never rejects. */
@@ -95,7 +96,10 @@ export const verifyAction = async (verification: Verification, sent: Submission)
     signal: awaitsJobEnd ? AbortSignal.any([signal, awaitsJobEnd]) : signal,
     awaitsJobEnd: awaitsJobEnd !== undefined,
   });
-  const jobEnd = await verify(verification, goalEnd, [jobLogVerifier]);
+  const jobEnd = await verify(verification, goalEnd, [
+    jobLogVerifier,
+    untrackedProcessVerifier(sentAt.wallMs),
+  ]);
   // While a stopped service comes back, the failures of its outage may change their form.
   const comparesRequests = plan.verb === 'reload' || !stopsNoRunningUnit(before, plan);
   const reached: Reached = {

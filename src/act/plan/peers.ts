@@ -151,7 +151,7 @@ const equivalenceSafety = (takeover: Takeover, peer: InstanceState, remains: str
   const memberships = poolMemberships(cluster, instance);
   const common = memberships.find((own) => poolObstacle(takeover, own, peer) === undefined);
   const keyed = memberships.find(({ backend }) => backend.isKeyed);
-  if (keyed !== undefined && !service.interchangeable)
+  if (keyed !== undefined && !service.isDeclaredInterchangeable)
     return unproved(
       `${keyed.pool} chooses the server by a key of the request, so the instances may be shards. If they are not, set "interchangeable: true" for ${service.name} in the topology`,
     );

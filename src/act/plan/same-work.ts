@@ -11,10 +11,10 @@ const commandsOf = (
   service: Service,
   { node }: InstanceState,
 ): readonly CommandDigest[] | undefined => {
-  const units = (facts.unitContents.get(node)?.units ?? []).filter(
-    ({ unit, commands }) => hasUnit(service, unit) && commands !== undefined,
+  const units = [...(facts.unitContents.get(node)?.commands ?? [])].filter(([unit]) =>
+    hasUnit(service, unit),
   );
-  return units.length === 0 ? undefined : units.flatMap(({ commands = [] }) => commands);
+  return units.length === 0 ? undefined : units.flatMap(([, commands]) => commands);
 };
 
 const isSameCommand = (one: CommandDigest, other: CommandDigest): boolean =>

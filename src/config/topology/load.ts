@@ -91,6 +91,7 @@ const completeTopology = (parsedTopology: ParsedTopology): Topology => {
     return {
       ...inheritedTraitsOf(software ?? (service.system ? systemSoftware(service.unit) : undefined)),
       ...service,
+      ...(service.interchangeable && { isDeclaredInterchangeable: true }),
       ...(software?.titles && { titles: software.titles }),
       ...(software?.bootstrap && { bootstrap: software.bootstrap }),
       ...(software?.logsBackends && { logsBackends: true }),

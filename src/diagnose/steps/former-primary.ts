@@ -6,11 +6,16 @@
 import { localTimeAt } from '../../facts/node-clock.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import type { UnitFacts } from '../../model/observation.ts';
-import { isInactive, isUp } from '../../model/unit-state.ts';
+import {
+  CLD_EXITED,
+  CLD_KILLED,
+  hasTimedOut,
+  isInactive,
+  isUp,
+  ranOutOfMemory,
+} from '../../model/unit-state.ts';
 
-/** `ExecMainCode` for a process that has exited by itself, and for one that a signal has ended. */
-const EXITED = 1;
-const KILLED = 2;
+const SIGKILL = 9;
 const SIGTERM = 15;
 
 /**
@@ -19,10 +24,10 @@ const SIGTERM = 15;
  */
 const hasStoppedInOrder = (unit: UnitFacts | undefined): boolean => {
   if (unit?.activeExitMs === undefined || !isInactive(unit) || unit.crashes !== undefined) return false;
-  const { execMainCode = EXITED, exitCode = 0 } = unit;
-  return execMainCode === KILLED
+  const { execMainCode = CLD_EXITED, exitCode = 0 } = unit;
+  return execMainCode === CLD_KILLED
     ? exitCode === SIGTERM
-    : execMainCode === EXITED && [0, 128 + SIGTERM].includes(exitCode);
+    : execMainCode === CLD_EXITED && [0, 128 + SIGTERM].includes(exitCode);
 };
 
 /** The earliest time, by this host's clock, from which the member is known to have been the primary, ms. */
@@ -33,12 +38,18 @@ const primarySinceMs = ({ facts }: Cluster, { node, unit, roleSinceMs }: Instanc
   return Math.min(roleSinceMs ?? Infinity, reading?.primarySinceMs ?? Infinity);
 };
 
+/** systemd, the kernel and operators end a process in these ways when it hangs. */
+const wasEndedByForce = (unit: UnitFacts): boolean =>
+  hasTimedOut(unit) ||
+  ranOutOfMemory(unit) ||
+  (unit.execMainCode === CLD_KILLED && unit.exitCode === SIGKILL);
+
 /**
  * The latest time at which the member is known to have worked, by this host's clock, ms. A process that hangs, or was
  * killed because it hung, may have done so ever since its start.
  */
 const lastWorkedMs = ({ facts }: Cluster, { node, unit }: InstanceState): number => {
-  const hasHung = isUp(unit) || unit?.result === 'timeout' || unit?.result === 'watchdog';
+  const hasHung = isUp(unit) || (unit !== undefined && wasEndedByForce(unit));
   const monotonicMs = hasHung ? unit?.activeEnterMs : (unit?.crashes?.firstMs ?? unit?.activeExitMs);
   return (monotonicMs && localTimeAt(facts.clocks.get(node) ?? [], monotonicMs)) || -Infinity;
 };

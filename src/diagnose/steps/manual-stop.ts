@@ -8,10 +8,10 @@ import { namesUnit } from '../../logs/sudo-commands.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { DOCKER_UNITS, isContainer } from '../../model/containers.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import { instanceAt, unitOn } from '../../model/lookup.ts';
+import { unitOn } from '../../model/lookup.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import { requirementsOf } from '../../model/topology/graph.ts';
-import { serviceAt, topologyAt } from '../../model/topology/shared-unit-names.ts';
+import { instancesWithUnits, serviceAt, topologyAt } from '../../model/topology/shared-unit-names.ts';
 import type { UnitName } from '../../model/topology.ts';
 import {
   awaitsActivation,
@@ -23,7 +23,7 @@ import {
   isRunnableJob,
   isUp,
 } from '../../model/unit-state.ts';
-import { JOINT_STOP_MS } from '../health/unit-verdict.ts';
+import { JOINT_STOP_MS, stoppedAtSameTime } from '../health/unit-verdict.ts';
 
 /** How long before a unit began to stop its command may have been logged, and how much the clocks may differ, ms. */
 const COMMAND_LEAD_MS = 15_000;
@@ -37,10 +37,7 @@ const endedUnit = (cluster: Cluster, { node, unit: name }: UnitOnNode): UnitFact
   const unit = unitOn(cluster, node, name);
   if (service === undefined || unit === undefined || service.job || isRunnableJob(unit)) return undefined;
   if (!unit.activeExitMs || (unit.inactiveExitMs ?? 0) > unit.activeExitMs) return undefined;
-  // It is normal for a unit with a socket to end when it is idle.
-  const isMissed =
-    awaitsActivation(unit) && instanceAt(cluster, { service: service.name, node })?.verdict === 'down';
-  return isDownForGood(unit) || isMissed ? unit : undefined;
+  return isDownForGood(unit) || awaitsActivation(unit) ? unit : undefined;
 };
 
 /** Returns when such a unit went down, by our clock, ms. */
@@ -93,15 +90,40 @@ const requiredUnits = (cluster: Cluster, { node, unit }: UnitOnNode): readonly U
   return names.flatMap((name) => unitOn(cluster, node, name) ?? []);
 };
 
-/** Whether the unit went down while a unit that it requires was down, or was going down. */
+/** Returns the units on the node that require `required` directly, and began to stop together with `unit`. */
+const stoppedDependants = (
+  cluster: Cluster,
+  node: NodeName,
+  required: UnitFacts,
+  unit: UnitFacts,
+): readonly UnitFacts[] =>
+  (cluster.facts.units.get(node)?.units ?? []).filter(
+    (other) =>
+      stoppedAtSameTime(other, unit) && requiredUnits(cluster, { node, unit: other.unit }).includes(required),
+  );
+
+/**
+ * Whether the unit went down while a unit that it requires was down, or was going down. systemd remembers only that
+ * unit's last stop. An earlier one shows in that several of its dependants stopped at once.
+ */
 const wentDownWithDependency = (cluster: Cluster, subject: UnitOnNode, unit: UnitFacts): boolean => {
   const endMs = endOfStopsMs(unit, cluster.facts.units.get(subject.node)?.units ?? []);
   return requiredUnits(cluster, subject).some((required) => {
-    const { activeExitMs: downMs, activeEnterMs: upMs = 0 } = required;
-    if (!downMs || downMs > endMs + JOINT_STOP_MS) return false;
-    return upMs <= downMs || upMs >= (unit.activeExitMs ?? 0);
+    const { activeExitMs, activeEnterMs: upMs = 0, crashes } = required;
+    if (!activeExitMs) return false;
+    if (Math.min(activeExitMs, crashes?.firstMs ?? Infinity) <= endMs + JOINT_STOP_MS)
+      return upMs <= activeExitMs || upMs >= (unit.activeExitMs ?? 0);
+    return stoppedDependants(cluster, subject.node, required, unit).some(
+      (other) => other !== unit && !requiredUnits(cluster, { ...subject, unit: other.unit }).includes(unit),
+    );
   });
 };
+
+/** A unit with a socket may end by itself when it is idle. That takes no dependant down, and is no fault. */
+const mayHaveBeenIdle = (cluster: Cluster, subject: UnitOnNode, unit: UnitFacts): boolean =>
+  awaitsActivation(unit) &&
+  !instancesWithUnits(cluster, subject.node, [subject.unit]).some(({ verdict }) => verdict === 'down') &&
+  !stoppedDependants(cluster, subject.node, unit, unit).some(isDownForGood);
 
 const hasEndedCleanly = (unit: UnitFacts): boolean =>
   isInactive(unit) ? !exitedAtOnce(unit) : exitedOnSignal('SIGTERM', unit) || hasStopTimedOut(unit);
@@ -115,6 +137,8 @@ export const isStoppedOnPurpose = (cluster: Cluster, subject: UnitOnNode): boole
   if (unit === undefined) return false;
   return (
     stoppedBy(cluster, subject) !== undefined ||
-    (hasEndedCleanly(unit) && !wentDownWithDependency(cluster, subject, unit))
+    (hasEndedCleanly(unit) &&
+      !mayHaveBeenIdle(cluster, subject, unit) &&
+      !wentDownWithDependency(cluster, subject, unit))
   );
 };

@@ -29,7 +29,7 @@ import type {
 } from '../../model/observation.ts';
 import type { Rollout } from '../../model/rollout.ts';
 import { reuseIfEqual } from '../../model/structural-sharing.ts';
-import { redactCommand } from '../../model/text/redact.ts';
+import { redactCommand, redactForStorage } from '../../model/text/redact.ts';
 import { remoteCommand } from '../../model/text/shell-quote.ts';
 import { DEFAULT_SLOW_MS } from '../../model/topology/check-schedule.ts';
 import { deltaOf } from './delta.ts';
@@ -68,10 +68,12 @@ const toJson = (value: unknown): string =>
     return inner instanceof Map ? [...inner] : inner;
   });
 
-/** A check may log in with its command or its lines. Neither is needed to replay its results. */
+/** A check may log in with its command, its lines or the query of its path. None is needed to replay its results. */
 const withoutCheckArguments = (_: string, value: unknown): unknown => {
   if (!isJsonObject(value)) return value;
-  const { kind, run, send } = value;
+  const { kind, run, send, path } = value;
+  if (typeof path === 'string' && path.includes('?'))
+    return { ...value, path: redactForStorage(path, Infinity) };
   if (kind === 'line' && Array.isArray(send)) return { ...value, send: send.map(redactCommand) };
   if (kind !== 'command' || !Array.isArray(run)) return value;
   const line = remoteCommand(run);

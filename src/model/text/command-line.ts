@@ -24,6 +24,8 @@ const TAKES_NO_SECRET =
   /^(?:\[|cd|chgrp|chmod|chown|cp|exit|gunzip|gzip|ln|mkdir|mv|rm|rmdir|seq|sleep|tar|tee|test|touch|truncate|umount)$/u;
 /** These programs only read, but their arguments are any text, such as a secret that is searched for. */
 const TAKES_TEXT = /^(?:echo|tr|[pz]?grep)$/u;
+/** The output of another command, which has arguments of its own. */
+const SUBSTITUTION = /\$\(|`/u;
 const SEARCH_OPTION = /^(?:-[a-z]{0,8}g|--grep)/u;
 
 const OPTION = /^(?:-[A-Za-z]{1,3}|--[a-z][a-z-]{0,40})$/u;
@@ -38,7 +40,8 @@ const unquoted = (word: string): string => word.replace(/^(["'])(.{0,1000})\1,?$
 const redactArguments = (program: string, words: readonly string[]): readonly string[] => {
   const args = words.map(unquoted);
   const onlyReads = isReadingCommand([program, ...args]) && !args.some((arg) => SEARCH_OPTION.test(arg));
-  if (TAKES_NO_SECRET.test(program) || (onlyReads && !TAKES_TEXT.test(program))) return words;
+  const takesNoSecret = TAKES_NO_SECRET.test(program) || (onlyReads && !TAKES_TEXT.test(program));
+  if (takesNoSecret && !words.some((word) => SUBSTITUTION.test(word))) return words;
   const isHarmless = harmlessArguments(program, args);
   return words.map((word, index) => {
     const [argument = '', previous = program] = [args[index], args[index - 1]];

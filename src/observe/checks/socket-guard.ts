@@ -8,11 +8,12 @@ import type { Clock } from '../../lib/clock.ts';
 import { DOCKER_UNITS } from '../../model/containers.ts';
 import type { CheckTarget, NodeName } from '../../model/inventory.ts';
 import { SMALL_CLUSTER_NODES } from '../../model/topology/check-schedule.ts';
-import { unitSet } from '../../model/topology/service-units.ts';
+import { isUserUnit, unitSet } from '../../model/topology/service-units.ts';
 import { shellOn } from '../collect/shell.ts';
 import type { SshConnection } from '../ssh/types.ts';
 import { waitAtMost } from '../ssh/wait.ts';
 import {
+  type Manager,
   readSocketUnits,
   type SocketAddress,
   type SocketUnit,
@@ -35,7 +36,7 @@ const STATE_LIMITS = { timeoutMs: 5000, isShared: true };
 type NodeList = { units?: readonly SocketUnit[]; request?: Promise<void>; atMs: number };
 
 /** By the key of each connection, because discovery and every reloaded configuration have probers of their own. */
-const listsByConnection = new WeakMap<object, NodeList>();
+const listsByConnection = new WeakMap<object, Map<Manager, NodeList>>();
 
 const isLoopback = (host: string): boolean => host.startsWith('127.') || host === '::1';
 
@@ -70,6 +71,8 @@ export type SocketGuard = ReturnType<typeof createSocketGuard>;
 
 const nodeOf = ({ holder, node }: CheckTarget): NodeName => holder ?? node;
 
+const managerOf = ({ units = [] }: CheckTarget): Manager => (units.some(isUserUnit) ? 'user' : 'system');
+
 /** What the nodes have shown about one port of a service. */
 const createPeers = () => ({
   /** The first wait of each node. Later checks share it, so a lost node is waited for only once. */
@@ -84,26 +87,33 @@ type Peers = ReturnType<typeof createPeers>;
 export const createSocketGuard = (connectionTo: (node: NodeName) => Connection | undefined, clock: Clock) => {
   const peersByPort = new Map<string, Peers>();
 
-  const listOf = ({ state }: Connection): NodeList =>
-    listsByConnection.getOrInsertComputed(state, () => ({ atMs: -Infinity }));
+  const listOf = ({ state }: Connection, target: CheckTarget): NodeList =>
+    listsByConnection
+      .getOrInsertComputed(state, () => new Map())
+      .getOrInsert(managerOf(target), { atMs: -Infinity });
 
   /** Begins the node's login if that has not happened yet. */
-  const requestList = (connection: Connection): Promise<void> => {
-    const list = listOf(connection);
+  const requestList = (connection: Connection, target: CheckTarget): Promise<void> => {
+    const list = listOf(connection, target);
     const shell = shellOn(connection, { timeoutMs: FIRST_LIST_MS.max, isShared: true });
-    list.request ??= readSocketUnits(shell).then((units) => {
+    list.request ??= readSocketUnits(shell, managerOf(target)).then((units) => {
       Object.assign(list, { units: units ?? list.units, request: undefined, atMs: clock.monotonic() });
     });
     return list.request;
   };
 
-  const awaitFirstList = async (connection: Connection, peers: Peers, signal: AbortSignal): Promise<void> => {
+  const awaitFirstList = async (
+    connection: Connection,
+    target: CheckTarget,
+    peers: Peers,
+    signal: AbortSignal,
+  ): Promise<void> => {
     // The logins of a large cluster take long. Until its own has ended, a further node is taken to be like the first.
     if (peers.waits.size >= SMALL_CLUSTER_NODES && connection.state().state !== 'up') {
       const first = await waitAtMost(peers.first.promise, FIRST_LIST_MS.max, signal, clock);
       if (first.kind !== 'value' || first.value) return;
     }
-    const request = requestList(connection);
+    const request = requestList(connection, target);
     const { likeItsPeer, max } = FIRST_LIST_MS;
     await waitAtMost(request, likeItsPeer, signal, clock);
     await waitAtMost(Promise.race([request, peers.plain.promise]), max - likeItsPeer, signal, clock);
@@ -115,13 +125,13 @@ export const createSocketGuard = (connectionTo: (node: NodeName) => Connection |
       const node = nodeOf(target);
       const connection = signal.aborted ? undefined : connectionTo(node);
       if (connection === undefined) return;
-      const list = listOf(connection);
+      const list = listOf(connection, target);
       const peers = peersByPort.getOrInsertComputed(`${target.service} ${target.port}`, createPeers);
       if (list.units === undefined)
-        await peers.waits.getOrInsertComputed(node, () => awaitFirstList(connection, peers, signal));
+        await peers.waits.getOrInsertComputed(node, () => awaitFirstList(connection, target, peers, signal));
       const maxAgeMs = list.units === undefined ? 0 : LIST_AGE_MS;
       if (connection.state().state === 'up' && clock.monotonic() - list.atMs > maxAgeMs)
-        void requestList(connection);
+        void requestList(connection, target);
       const isPlain = list.units !== undefined && socketUnitsOf(target, list.units).length === 0;
       peers.first.resolve(isPlain);
       if (isPlain) peers.plain.resolve();
@@ -133,7 +143,7 @@ export const createSocketGuard = (connectionTo: (node: NodeName) => Connection |
     objection: (target: CheckTarget): Promise<ProbeFailure | undefined> | undefined => {
       const connection = connectionTo(nodeOf(target));
       if (connection === undefined) return undefined;
-      const units = socketUnitsOf(target, listOf(connection).units ?? []);
+      const units = socketUnitsOf(target, listOf(connection, target).units ?? []);
       if (units.length === 0) return undefined;
       const shell = shellOn(connection, STATE_LIMITS);
       const objections = units.map(async (unit) => {

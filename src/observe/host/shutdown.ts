@@ -9,6 +9,7 @@ import type { ShutdownFacts } from '../../model/shutdown.ts';
 import { sanitiseMessage } from '../../model/text/sanitise.ts';
 import { withKillTimeout } from '../../model/text/shell-quote.ts';
 import { checkedContainer } from '../../model/unit-internals.ts';
+import { isInactive, isLoaded } from '../../model/unit-state.ts';
 import { type CollectorRun, defineCollector } from '../collect/collector.ts';
 import type { Lines } from '../collect/parts.ts';
 import type { NodeShell } from '../collect/shell.ts';
@@ -102,7 +103,7 @@ const packageManagersIn = (lines: Lines, files: ReadonlyMap<string, FileId>): re
   );
 };
 
-const UNIT_ROW = /^[●* ]{0,2}([\w:.@\\-]{1,255}\.(?:service|scope)) +(\S+) +\S+ +(\S+)/u;
+const UNIT_ROW = /^[●* ]{0,2}([\w:.@\\-]{1,255}\.(?:service|scope)) +(\S+) +(\S+) +(\S+)/u;
 const WITHOUT_PROCESSES = /^(?:dead|failed|exited|auto-restart)/u;
 
 /** Parses the list of services and scopes; undefined if systemd has listed none at all. */
@@ -110,8 +111,10 @@ const listedUnitsIn = (lines: Lines): ListedUnits | undefined => {
   const rows = lines.map((line) => UNIT_ROW.exec(line)).filter((row) => row !== null);
   if (rows.length === 0) return undefined;
   return {
-    running: rows.flatMap(([, unit = '', , sub = '']) => (WITHOUT_PROCESSES.test(sub) ? [] : unit)),
-    inactive: rows.flatMap(([, unit = '', load, sub]) => (load === 'loaded' && sub === 'dead' ? unit : [])),
+    running: rows.flatMap(([, unit = '', , , sub = '']) => (WITHOUT_PROCESSES.test(sub) ? [] : unit)),
+    inactive: rows.flatMap(([, unit = '', load, active]) =>
+      isLoaded({ load }) && isInactive({ active }) ? unit : [],
+    ),
   };
 };
 

@@ -6,10 +6,10 @@
 import { createHmac, randomBytes } from 'node:crypto';
 import { cgroupUnitOf } from '../../model/containers.ts';
 import type { UnitFacts } from '../../model/observation.ts';
-import { serviceByUnit } from '../../model/topology/graph.ts';
+import { isSystemOrJob, serviceByUnit } from '../../model/topology/graph.ts';
 import type { UnitName } from '../../model/topology.ts';
 import type { CommandDigest } from '../../model/unit-contents.ts';
-import { hasProcesses } from '../../model/unit-state.ts';
+import { isLoaded } from '../../model/unit-state.ts';
 import type { CollectorRun } from '../collect/collector.ts';
 import { capturesIn, type Lines } from '../collect/parts.ts';
 import { commandLinesIn, raw, showUnits } from '../systemd/properties.ts';
@@ -19,10 +19,13 @@ import { detachedProcesses, type NodeProcess } from './table.ts';
 const DIGEST_KEY = randomBytes(16);
 const DIGEST_CHARS = 8;
 const MAX_COMMANDS = 50;
-const MAX_WORDS = 200;
+const MAX_WORDS = 1000;
 
 /** The programs whose children are the real services, by the beginning of their names. */
 const PROCESS_MANAGER = /^(?:supervisord|PM2|circusd|runsv|s6-supervise|foreman|honcho)/u;
+
+/** A worker may append its state to its command line, as in `sidekiq 7.2 shop [3 of 10 busy]`. */
+const STATUS_IN_TITLE = / \[[^\]]{0,200}\]/gu;
 
 const PROPERTIES = {
   commands: ['ExecStart', commandLinesIn],
@@ -69,7 +72,7 @@ const argumentsByPid = (lines: Lines): ReadonlyMap<number, string> =>
   new Map(
     lines.flatMap((line) => {
       const [, pid, text = ''] = /^ *(\d+) (.*)/u.exec(line) ?? [];
-      return pid === undefined ? [] : [[Number(pid), text] as const];
+      return pid === undefined ? [] : [[Number(pid), text.replace(STATUS_IN_TITLE, '')] as const];
     }),
   );
 
@@ -77,9 +80,9 @@ const argumentsByPid = (lines: Lines): ReadonlyMap<number, string> =>
 const isCompared = ({ topology }: CollectorRun, facts: UnitFacts): boolean => {
   const service = serviceByUnit(topology, facts.unit);
   return (
-    hasProcesses(facts) &&
+    isLoaded(facts) &&
     service !== undefined &&
-    !service.system &&
+    !isSystemOrJob(service) &&
     !service.quorum &&
     !service.interchangeable
   );
@@ -99,8 +102,8 @@ export const readCommandLines = async (
   const { fieldsByUnit, failure } = await showUnits(shell, PROPERTIES, names, runtimeDir);
   const sources = comparedUnits.map((facts) => {
     const { commands = [], environment = '' } = fieldsByUnit.get(facts.unit) ?? {};
-    const lines = [...commands, ...environment.split(' ')];
-    return { unit: facts.unit, lines, processes: tellingProcesses(facts, commands, nodeProcesses) };
+    const unitLine = [...environment.split(' ').toSorted(), ...commands].join(' ');
+    return { unit: facts.unit, unitLine, processes: tellingProcesses(facts, commands, nodeProcesses) };
   });
   const pids = sources.flatMap(({ processes }) => processes.map(({ pid }) => pid));
   const { status, parts } = await shell.parts({
@@ -114,8 +117,8 @@ export const readCommandLines = async (
   const digest = commandDigester([...hostNames, node.address, ...addresses]);
   const processLines = argumentsByPid(parts.processes);
   return new Map(
-    sources.map(({ unit, lines, processes }) => {
-      const allLines = new Set([...lines, ...processes.flatMap(({ pid }) => processLines.get(pid) ?? [])]);
+    sources.map(({ unit, unitLine, processes }) => {
+      const allLines = new Set([unitLine, ...processes.flatMap(({ pid }) => processLines.get(pid) ?? [])]);
       return [unit, [...allLines].filter((line) => line !== '').map(digest)];
     }),
   );

@@ -26,16 +26,18 @@ export const parseProcesses = (lines: Lines) =>
 /** A younger process is probably a short task in the background, such as the delivery of one mail. */
 const LASTING_SECONDS = 5;
 
-/** Returns those of a unit's processes that last, have no parent in the unit, and are not its main process. */
+/** Returns those of a unit's processes that have no parent in the unit. */
+export const topLevelProcesses = (processes: readonly NodeProcess[]): readonly NodeProcess[] => {
+  const pids = new Set(processes.map(({ pid }) => pid));
+  return processes.filter(({ parent }) => !pids.has(parent));
+};
+
+/** Returns the top-level processes that last, and are not the unit's main process. */
 export const detachedProcesses = (
   processes: readonly NodeProcess[],
   mainPid: number | undefined,
-): readonly NodeProcess[] => {
-  const pids = new Set(processes.map(({ pid }) => pid));
-  return processes.filter(
-    ({ pid, parent, seconds }) => pid !== mainPid && !pids.has(parent) && seconds >= LASTING_SECONDS,
-  );
-};
+): readonly NodeProcess[] =>
+  topLevelProcesses(processes).filter(({ pid, seconds }) => pid !== mainPid && seconds >= LASTING_SECONDS);
 
 /**
  * Resolves with the processes, oldest first; with none if the node's `ps` does not know units; and with undefined if the

@@ -82,7 +82,6 @@ export const unitContentsCollector = defineCollector({
     ]);
     const commands = processes && listeners && (await readCommandLines(run, snapshot.units, processes));
     if (processes === undefined || listeners === undefined || commands === undefined) return {};
-    const units = contentsOf(processes, listeners, snapshot.units);
-    return { units: units.map((contents) => ({ ...contents, commands: commands.get(contents.unit) })) };
+    return { units: contentsOf(processes, listeners, snapshot.units), commands };
   },
 });

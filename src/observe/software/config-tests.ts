@@ -18,7 +18,7 @@ import { type Command, linesOf } from '../collect/parts.ts';
 import type { NodeShell } from '../collect/shell.ts';
 import { readChangedAccount } from '../servers/nginx-account.ts';
 import { asRoot, type RootAccess } from '../sudo/as-root.ts';
-import { readVariableUses, type VariableUses } from './configuration-variables.ts';
+import { usesVariables } from './configuration-variables.ts';
 
 const TIMEOUT_MS = 20_000;
 const MAX_OUTPUT_BYTES = 64 * 1024;
@@ -132,17 +132,11 @@ export const runTestCommand = async (
 
 const LACKS_VARIABLES = "the test lacks the unit's environment variables";
 
-/** A failure proves nothing if the files use variables. It is explained only if its own line has one. */
-const withoutEnvironment = (failure: Outcome, { places, isComplete }: VariableUses): Outcome => {
-  if (places.length === 0 && isComplete) return failure;
-  const isExplained = places.some((place) =>
-    new RegExp(`${RegExp.escape(place)}\\b`, 'u').test(failure.detail),
-  );
-  return {
-    ...notRun(`${LACKS_VARIABLES}, and reports: ${failure.detail.replace(/\.$/u, '')}`),
-    ...(!isExplained && { mayHaveError: true }),
-  };
-};
+/** A failure proves nothing if the files use variables, but it may also hide a real error. */
+const withoutEnvironment = (failure: Outcome): Outcome => ({
+  ...notRun(`${LACKS_VARIABLES}, and reports: ${failure.detail.replace(/\.$/u, '')}`),
+  mayHaveError: true,
+});
 
 const prepareOrRunTest = async (
   shell: NodeShell,
@@ -156,12 +150,12 @@ const prepareOrRunTest = async (
   const detail = command.join(' ');
   if (!test.onlyReads) {
     // After the confirmation, nobody could be asked whether an error is a real one.
-    const { places } = await readVariableUses(shell, unit, test, command);
-    return places.length > 0 ? notRun(LACKS_VARIABLES) : { state: 'pending', detail, argv: permitted.argv };
+    const hasVariables = await usesVariables(shell, unit, test, command);
+    return hasVariables ? notRun(LACKS_VARIABLES) : { state: 'pending', detail, argv: permitted.argv };
   }
   const outcome = await runTestCommand(shell, permitted);
-  if (outcome.state === 'failed')
-    return withoutEnvironment(outcome, await readVariableUses(shell, unit, test, command));
+  if (outcome.state === 'failed' && (await usesVariables(shell, unit, test, command)) !== false)
+    return withoutEnvironment(outcome);
   return outcome.state === 'passed' ? { ...outcome, detail } : outcome;
 };
 

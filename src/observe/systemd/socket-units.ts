@@ -6,6 +6,7 @@
 
 import { isIP } from 'node:net';
 import { remoteSequence } from '../../model/text/shell-quote.ts';
+import { userUnit } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { linesOf, marker } from '../collect/parts.ts';
 import type { NodeShell } from '../collect/shell.ts';
@@ -23,6 +24,8 @@ export type SocketUnit = {
   readonly socket: UnitName;
   readonly service: UnitName;
   readonly addresses: readonly SocketAddress[];
+  /** The XDG_RUNTIME_DIR for a user unit. */
+  readonly runtimeDir?: string;
 };
 
 const SOCKET_PROPERTIES = { listen: ['Listen', repeated], service: ['Triggers', raw] } as const;
@@ -53,25 +56,54 @@ export const parseSocketUnits = (stdout: string): readonly SocketUnit[] =>
     .slice(0, MAX_SOCKET_UNITS)
     .map(({ id, service, listen }) => ({ socket: id, service, addresses: listen.flatMap(addressIn) }));
 
-/** The marker ends any unfinished line of a login script. Without `--all`, the pattern would match no stopped unit. */
-export const SOCKET_UNITS_LINE = remoteSequence([
-  ['echo', marker('begin')],
-  showCommand(SOCKET_PROPERTIES, ['*.socket']).toSpliced(2, 0, '--all'),
-]);
+/** The marker ends any unfinished line of a login script. */
+const BEGIN_COMMAND = ['echo', marker('begin')];
+/** Without `--all`, the pattern would match no stopped unit. */
+const LIST_COMMAND = showCommand(SOCKET_PROPERTIES, ['*.socket']).toSpliced(2, 0, '--all');
+export const SOCKET_UNITS_LINE = remoteSequence([BEGIN_COMMAND, LIST_COMMAND]);
 
-/** Lists the loaded socket units. Undefined if ssh fails. Never rejects. */
-export const readSocketUnits = async (shell: NodeShell): Promise<readonly SocketUnit[] | undefined> => {
-  const result = await shell.run(SOCKET_UNITS_LINE);
-  return result.ok ? parseSocketUnits(result.stdout) : undefined;
+export type Manager = 'system' | 'user';
+
+/** A forced command exits with this code if it refuses the line, and will do so again. */
+const REFUSED = 126;
+
+const listSocketUnits = async (
+  shell: NodeShell,
+  line: string,
+): Promise<readonly SocketUnit[] | undefined> => {
+  const result = await shell.run(line);
+  return result.ok && [0, REFUSED].includes(result.exitCode) ? parseSocketUnits(result.stdout) : undefined;
 };
+
+/** A login without pam_systemd does not know where the account's own systemd listens. */
+const listUserSocketUnits = async (shell: NodeShell): Promise<readonly SocketUnit[] | undefined> => {
+  const uid = (await shell.lines(['id', '-u']))?.findLast((line) => /^\d{1,10}$/u.test(line));
+  if (uid === undefined) return undefined;
+  const runtimeDir = `/run/user/${uid}`;
+  const command = ['env', `XDG_RUNTIME_DIR=${runtimeDir}`, ...LIST_COMMAND.toSpliced(1, 0, '--user')];
+  const units = await listSocketUnits(shell, remoteSequence([BEGIN_COMMAND, command]));
+  return units?.map(({ socket, service, addresses }) => ({
+    socket: userUnit(socket),
+    service: userUnit(service),
+    addresses,
+    runtimeDir,
+  }));
+};
+
+/** Lists the loaded socket units of a manager. Undefined if ssh or systemd fails. Never rejects. */
+export const readSocketUnits = (
+  shell: NodeShell,
+  manager: Manager,
+): Promise<readonly SocketUnit[] | undefined> =>
+  manager === 'user' ? listUserSocketUnits(shell) : listSocketUnits(shell, SOCKET_UNITS_LINE);
 
 /** Asks the node whether a connection would now start the service. Undefined if it does not answer. Never rejects. */
 export const wouldStartService = async (
   shell: NodeShell,
-  { socket, service }: SocketUnit,
+  { socket, service, runtimeDir }: SocketUnit,
 ): Promise<boolean | undefined> => {
   // The service comes last, so that its state is as new as possible.
-  const { fieldsByUnit } = await showUnits(shell, STATE_PROPERTIES, [socket, service]);
+  const { fieldsByUnit } = await showUnits(shell, STATE_PROPERTIES, [socket, service], runtimeDir);
   const [socketState, serviceState] = [socket, service].map((unit) => fieldsByUnit.get(unit)?.active);
   if (!socketState || !serviceState) return undefined;
   return !RUNNING_STATES.includes(serviceState) && !['inactive', 'failed'].includes(socketState);

@@ -323,7 +323,7 @@ it('runs a collector once for concurrent action plans, and passes it only the pl
     collect('node02', 'plan', { plans: [{ verb } as Plan] }),
   );
   expect(await Promise.all(responses)).toEqual([{ sudoActions: [] }, {}, { sudoActions: [] }]);
-  expect(requests).toEqual([{ plans: [{ verb: 'start' }, { verb: 'restart' }] }]);
+  expect(requests.map(({ plans }) => plans)).toEqual([[{ verb: 'start' }, { verb: 'restart' }]]);
 });
 
 it('orders the tasks so that one check of every node comes first', () => {

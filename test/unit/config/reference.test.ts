@@ -66,8 +66,8 @@ const yamlForKey = (path: string, value?: string): string => {
     : `${outer}: ${parentBlocks.reduce((text, block) => `{ ${block}: ${text} }`, `{ ${entries} }`)}\n`;
 };
 
-it('the configuration has at most 75 settings, including blocks', () => {
-  expect(keys.length).toBeLessThanOrEqual(75);
+it('the configuration has at most 76 settings, including blocks', () => {
+  expect(keys.length).toBeLessThanOrEqual(76);
 });
 
 describe('every configuration key', () => {

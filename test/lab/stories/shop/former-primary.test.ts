@@ -47,7 +47,9 @@ const needsName = (reason: string) => ({
 
 it('starts a crashed replica on a plain yes, but neither a command nor the fix starts a crashed primary', async () => {
   const [replica] = (await membersWithRole('Replica')) as [Node];
-  await crash(replica);
+  // After SIGKILL, it could be a former primary that has hung.
+  await onHost(replica, 'systemctl', 'kill', '-s', 'SEGV', PATRONI);
+  await expect.poll(() => unitProperty(replica, PATRONI, 'ActiveState')).toBe('failed');
   expect(await runWithYes('start', `patroni@${replica}`)).toMatchObject({ exitCode: 0 });
 
   const operator = operatorWithoutConfig();

@@ -4,6 +4,7 @@ import { expect, it } from 'vitest';
 import {
   type Node,
   type OperatorHost,
+  onHost,
   operatorWithConfig,
   sh,
   unitProperty,
@@ -83,4 +84,27 @@ it("a restart needs the name for an administrator's stop command", async () => {
   expect(await dryRun(workerOperator(), ...RESTART)).toContain(PLAIN_YES);
   await addWorkers(() => ['ExecStopPost=/bin/rm -rf /var/spool/worker']);
   expect(await refusedPlan(workerOperator(), ...RESTART)).toContain('stops with commands of its own');
+});
+
+it('the restart or stop of an init script fails if its old process keeps running', async () => {
+  const script =
+    'case $1 in start) flock -n /run/lock/worker sleep infinity & echo $! >/run/w.pid;; stop) pkill -P $(cat /run/w.pid); sleep 1;; esac; true';
+  const settings = ['Type=forking', 'GuessMainPID=no', 'RemainAfterExit=yes', 'KillMode=process'];
+  const commands = ['ExecStart=/bin/sh /opt/init start', 'ExecStop=/bin/sh /opt/init stop'];
+  for (const node of NODES) {
+    await onHost(node, 'sh', '-c', 'echo "$0" >/opt/init', script);
+    await addUnit(node, 'worker.service', '[Service]', ...settings, ...commands, ...ENABLED);
+    await sh(node, 'systemctl enable --now worker');
+  }
+  const act = (verb: string) => workerOperator().run(verb, 'worker@node01', '--confirm', 'worker');
+  expect(await act('restart')).toMatchObject({ exitCode: 0 });
+  await sh('node01', 'rm /run/w.pid');
+  expect(await act('restart')).toMatchObject({
+    exitCode: 1,
+    stdout: expect.stringContaining('its old process is still running'),
+  });
+  expect(await act('stop')).toMatchObject({
+    exitCode: 1,
+    stdout: expect.stringContaining('its process is still running'),
+  });
 });

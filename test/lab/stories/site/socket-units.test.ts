@@ -51,6 +51,26 @@ it('no check, command or discovery starts a stopped service, and a running one i
   expect((await operator.run('doctor')).stdout).not.toContain('not checked');
 });
 
+it('no check starts a stopped user unit', async () => {
+  await installLedger();
+  const asOperator = (command: string): Promise<string> =>
+    sh('node03', `su ops -c 'XDG_RUNTIME_DIR=/run/user/$(id -u) systemctl --user ${command}'`);
+  await sh(
+    'node03',
+    `systemctl disable --now ledger.socket ledger.service; mv /etc/systemd/system/ledger.* /etc/systemd/user
+    mkdir /run/systemd/system/user@.service.d
+    printf '[Service]\\nEnvironment=XDG_RUNTIME_DIR=/run/user/%%i\\n' >/run/systemd/system/user@.service.d/where.conf
+    systemctl daemon-reload; loginctl enable-linger ops; systemctl start user@$(id -u ops)`,
+  );
+  await asOperator('start ledger.socket');
+  const checks = [{ id: 'direct', ...HTTP_CHECK }];
+  const operator = operatorWithServices('node03', [
+    { name: 'ledger', unit: 'ledger.service', scope: 'user', checks },
+  ]);
+  expect((await operator.run('status')).stdout).toContain('on call, not checked');
+  expect(await asOperator('is-active ledger')).toBe('inactive');
+});
+
 it('a stop of Docker while its client is starting is not undone', async () => {
   // The first client after the file appears stops Docker, and only then really starts.
   await sh(

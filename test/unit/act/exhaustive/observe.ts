@@ -293,21 +293,17 @@ const memberObservations = (
   member: Member,
   index: number,
 ): readonly Observation[] => {
-  if (member.condition === 'stopped') return group.hasForeignStops ? [] : [ownStopOf(node)];
-  if (isDown(member) || isUnread(member)) return [];
-  const run = { unit: MEMBER_UNIT, invocation: 'first' };
-  const folder = {
-    ...run,
-    setting: 'PrivateTmp',
-    path: '/tmp',
-    hasFiles: group.queuedFiles === 'listed',
-  } as const;
-  const queue = group.hasSeparateQueues ? index : 0;
-  const commands = [commandDigester([node])(`app --name ${node} --queue ${queue}`)];
-  const contents = { ...run, programs: ['app'], detached: [], listensOnNetwork: true, sockets: [], commands };
+  if (isUnread(member)) return [];
+  const folder = { unit: MEMBER_UNIT, invocation: 'first', setting: 'PrivateTmp', path: '/tmp' } as const;
+  const folders =
+    group.queuedFiles && !isDown(member) ? [{ ...folder, hasFiles: group.queuedFiles === 'listed' }] : [];
+  const command = commandDigester([node])(
+    `app --name ${node} --queue ${group.hasSeparateQueues ? index : 0}`,
+  );
   return [
-    { kind: 'unitFolders', node, response: { folders: group.queuedFiles ? [folder] : [] } },
-    { kind: 'unitContents', node, response: { units: [contents] } },
+    ...(member.condition === 'stopped' && !group.hasForeignStops ? [ownStopOf(node)] : []),
+    { kind: 'unitFolders', node, response: { folders } },
+    { kind: 'unitContents', node, response: { units: [], commands: new Map([[MEMBER_UNIT, [command]]]) } },
   ];
 };
 

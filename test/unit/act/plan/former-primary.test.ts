@@ -54,7 +54,12 @@ it('a member that was never seen counts as a replica if the primary was promoted
   expect(reasonIn(promotedAt(START_MS))).toBe(FOLLOWS);
   expect(reasonIn(promotedAt(START_MS + 60_000))).toBe(discards('may have been'));
   // It may have hung since before the promotion.
-  expect(reasonIn(promotedAt(START_MS), { result: 'timeout' })).toBe(discards('may have been'));
+  for (const end of [
+    { result: 'timeout' },
+    { result: 'oom-kill' },
+    { result: 'signal', execMainCode: 2, exitCode: 9 },
+  ])
+    expect(reasonIn(promotedAt(START_MS), end)).toBe(discards('may have been'));
 });
 
 it('the last primary is not known to be the last one if it has had a replica that is not watched', () => {

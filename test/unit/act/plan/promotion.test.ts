@@ -24,7 +24,7 @@ import {
   withObservations,
   worldWithNodes,
 } from '../../diagnose/world.ts';
-import { ownStopOf } from './small-cluster.ts';
+import { FAILED, ownStopOf } from './small-cluster.ts';
 
 const ROLE_CHECK = { id: 'role', kind: 'http', port: 80, fields: [{ name: 'role', role: 'member-role' }] };
 const REPLICATION_CHECK = {
@@ -52,7 +52,8 @@ const PROGRAMS = {
  * `hung`: the unit runs and answers nothing. `off`: the node has no power. `rebooted`: the unit has not run since.
  * `stalled`: it follows, but receives nothing.
  */
-type State = 'leader' | 'stalled' | 'follower' | 'candidate' | 'stopped' | 'rebooted' | 'hung' | 'off';
+type State =
+  'leader' | 'stalled' | 'follower' | 'candidate' | 'stopped' | 'failed' | 'rebooted' | 'hung' | 'off';
 
 const NODES = ['node01', 'node02', 'node03'];
 
@@ -89,11 +90,12 @@ const simulate = (program: keyof typeof PROGRAMS, ...phases: readonly (readonly 
       activeEnterMs: nodeMonotonicMs(),
       invocation: `${sinceMs}`,
     };
-    const hasChanged = (state === 'stopped') === (before.active === 'active');
+    const isDown = state === 'stopped' || state === 'failed';
+    const hasChanged = isDown === (before.active === 'active');
     const currentUnit =
       state === 'rebooted'
         ? makeUnit('db', { active: 'inactive', sub: 'dead' })
-        : { ...before, ...(hasChanged && (state === 'stopped' ? stopped : started)) };
+        : { ...before, ...(hasChanged && (isDown ? stopped : started)), ...(state === 'failed' && FAILED) };
     units.set(node, currentUnit);
     return [
       ownStopOf(node, 'db', currentUnit.invocation),
@@ -116,7 +118,7 @@ const simulate = (program: keyof typeof PROGRAMS, ...phases: readonly (readonly 
       world = afterPoll(world, (target, atMs) => {
         const state = target.service === 'store' ? (states[3] ?? 'follower') : stateOf(target.node);
         if (state === 'stalled') return passingProbe(target, atMs, { role: 'follower', position: 1 });
-        if (state === 'stopped' || state === 'rebooted') return failingProbe(atMs, 'refused');
+        if (['stopped', 'failed', 'rebooted'].includes(state)) return failingProbe(atMs, 'refused');
         return state === 'off' || state === 'hung'
           ? failingProbe(atMs, 'timeout')
           : passingProbe(target, atMs, { role: state, position: world.nowMs, replicas });
@@ -453,10 +455,14 @@ it('warns that a replica without a primary may hold the only copy of the data be
   expect(planOnDb(world, 'node01', 'restart').hazards).toEqual([expect.stringContaining('the only copy')]);
 });
 
-describe('the fix of a group whose members are all stopped', () => {
-  it('the fix of a stopped database starts the last primary first, and the replicas after that member has become the leader', () => {
-    const world = worldAfter('elected', HEALTHY, ONLY_PRIMARY_UP, ALL_STOPPED);
-    const fix = fixPlan(world);
+describe('the fix of a group whose members are all down', () => {
+  it('the fix of a failed database starts the last primary first, and the replicas after that member has become the leader', () => {
+    const history: readonly (readonly State[])[] = [
+      HEALTHY,
+      ['failed', 'failed', 'leader'],
+      ['failed', 'failed', 'failed'],
+    ];
+    const fix = fixPlan(worldAfter('elected', ...history));
     expect(fix.confirmationText).toBeUndefined();
     expect(fix.steps.map(({ stage, plan: { target } }) => [stage, target.node])).toEqual([
       [1, 'node03'],
@@ -466,9 +472,7 @@ describe('the fix of a group whose members are all stopped', () => {
     const replicaSteps = fix.steps.slice(1).map((step) => ({ ...step, state: 'waiting' }) as const);
     const dueStepWhenPrimaryIs = (state: State) =>
       dueFixStep(
-        evaluateWorld(
-          worldAfter('elected', HEALTHY, ONLY_PRIMARY_UP, ALL_STOPPED, ['stopped', 'stopped', state]),
-        ),
+        evaluateWorld(worldAfter('elected', ...history, ['failed', 'failed', state])),
         replicaSteps,
         [],
       );

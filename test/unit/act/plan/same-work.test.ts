@@ -11,9 +11,12 @@ const planWith = (...commands: readonly (readonly string[] | undefined)[]) => {
   const observations = commands.flatMap((lines, index): Observation | [] => {
     const node = nodeName(index + 1);
     const digest = commandDigester([node, `10.0.0.${index + 1}`]);
-    const contents = { programs: ['app'], detached: [], listensOnNetwork: false, sockets: [] };
-    const unit = { ...contents, unit: 'app.service', invocation: 'first', commands: lines?.map(digest) };
-    return lines === undefined ? [] : { kind: 'unitContents', node, response: { units: [unit] } };
+    if (lines === undefined) return [];
+    return {
+      kind: 'unitContents',
+      node,
+      response: { units: [], commands: new Map([['app.service', lines.map(digest)]]) },
+    };
   });
   return planOn(smallCluster({ nodes: commands.length, observations }), 'restart');
 };

@@ -7,7 +7,7 @@ import { REBOOT } from '../../../../src/model/actions/custom-command.ts';
 import type { Observation, UnitFacts } from '../../../../src/model/observation.ts';
 import { startedUnits } from '../../../../src/model/planned-change.ts';
 import { reportingRoles, WITH_ROLES } from './situations.ts';
-import { FAILED, ownStopOf, planOn, type Setup, STOPPED, smallCluster } from './small-cluster.ts';
+import { FAILED, ownStopOf, planOn, type Setup, STOPPED, settingsOf, smallCluster } from './small-cluster.ts';
 
 const NOW_MS = 600_000;
 const HAS_RUN = { inactiveExitMs: 1000, activeEnterMs: 2000 };
@@ -131,6 +131,7 @@ describe('a unit that requires another one', () => {
   it.each<[string, Setup]>([
     ['has failed ten seconds before', withDb(crashed(490_000))],
     ['had failed, and is back', withDb(backSince(580_000, 490_000))],
+    ['has failed again since, and another dependant stopped too', withDb(crashed(580_000), stopped(500_000))],
     ['stopped after it', withDb(backSince(580_000, 500_200))],
     ['stopped after a slower dependant', withDb(backSince(580_000, 560_100), stopped(500_000, 560_000))],
   ])('was not stopped on purpose if that one %s', (_, setup) => {
@@ -143,6 +144,15 @@ describe('a unit that requires another one', () => {
     ['was back before', withDb(backSince(480_000, 470_000))],
   ])('was stopped on purpose if that one %s', (_, setup) => {
     expect(hazardsOfStart(stopped(500_000), setup)).toEqual([HAZARD]);
+  });
+
+  it('is not started on a plain yes if that would start a stopped dependency behind its socket', () => {
+    const db = { ...stopped(500_200), triggers: [{ unit: 'db.socket', active: 'active' }] };
+    const settings = [settingsOf('app.service', { Requires: ['db.service'] })];
+    expect(hazardsOfStart(stopped(500_000), { ...withDb(db), settings })).toEqual([
+      HAZARD.replace('app', 'db'),
+    ]);
+    expect(hazardsOfStart(crashed(), { ...withDb(db), settings })).toEqual([]);
   });
 
   it('is started by the fix if it went down with its dependency, while one that was stopped before stays down', () => {

@@ -46,8 +46,7 @@ it('a plan runs the test of HAProxy, which only reads', async () => {
 
 it.each([
   ['no variables', 'exit:1', { state: 'failed' }],
-  ['a variable in that line', '/etc/a.cfg:12\nexit:0', { state: 'not-run' }],
-  ['a variable in another line', '/etc/a.cfg:1\nexit:0', { state: 'not-run', mayHaveError: true }],
+  ['a variable', 'exit:0', { state: 'not-run', mayHaveError: true }],
   ['a file that cannot be read', 'exit:2', { state: 'not-run', mayHaveError: true }],
 ])('an error of HAProxy, whose configuration has %s', async (_, stdout, expected) => {
   const error = exited(1, { stderr: "parsing [/etc/a.cfg:12] : 'bind' expects an address" });

@@ -52,6 +52,7 @@ it('records the commands and the lines of checks without their arguments', () =>
   const checks = [
     { id: 'share', kind: 'command', run: ['smbclient', '-U', 'backup%hunter2'] },
     { id: 'login', kind: 'line', send: ['AUTH hunter2', 'PING'] },
+    { id: 'page', kind: 'http', path: '/health?key=hunter2' },
   ];
   const mode = { readOnly: false, source: 'live' } as const;
   const state = initialState({ ...world, mode, timeZone: 'UTC' });
@@ -61,5 +62,6 @@ it('records the commands and the lines of checks without their arguments', () =>
     topology: { ...state.topology, services } as unknown as typeof state.topology,
   });
   expect(lines).toContain('"run":["smbclient","-U","***"]');
+  expect(lines).toContain('"path":"/health?key=***"');
   expect(lines).toContain('"send":["AUTH ***","PING"]');
 });

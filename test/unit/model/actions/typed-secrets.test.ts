@@ -13,6 +13,8 @@ it.each([
   'sudo -S ls <<< hunter2',
   'smbclient -U backup%hunter2 -L localhost',
   'snmpget -c hunter2 switch',
+  'test "$(snmpget -c hunter2 switch)"',
+  'touch `snmpget -c hunter2 switch`',
   '7z x -phunter2 a.7z',
   'DB=hunter2 ./migrate',
   'echo hunter2 | sudo cryptsetup open /dev/sdb data',
