@@ -270,8 +270,9 @@ export const createSession = ({
           store.dispatch({ kind: 'action', action });
           if (action.outcome === 'failed') tasks.fire(action.plan.target.node, 'failed-action');
           if (action.outcome !== undefined && rollouts?.running().length) readRequestsForGate(action);
-          // Otherwise a step that has failed would be recommended until the next read of the file.
-          if (action.outcome !== undefined && !isGoodOutcome(action.outcome)) void observeAudit();
+          // Until the next read of the file, a failed step would be recommended, and a stop would not be one's own.
+          if (action.outcome !== undefined && (!isGoodOutcome(action.outcome) || action.plan.verb === 'stop'))
+            void observeAudit();
         },
       }),
     );

@@ -20,6 +20,7 @@ import {
 } from '../helpers/screen-text.ts';
 import { newStateHome } from '../helpers/state-home.ts';
 import { EXIT } from '../sim/harness/exit-codes.ts';
+import { confirmByName } from './confirm.ts';
 import { startDemoCluster } from './demo-cluster.ts';
 import { launch, program } from './driver.ts';
 import { socketDirectoriesOf, sshClientsOf, sshMastersOf } from './processes.ts';
@@ -58,8 +59,8 @@ describe('the console', () => {
     await cluster.ssh('node02', 'sudo systemctl stop fiberlb');
     await session.until(pattern`${downOn('FiberLB', 'node02', 'stopped')}`);
     await session.press(':', 'rest fiber n2', 'enter');
-    await session.until(patternWith('su')`${restartTitle('fiberlb', 'node02')}.*${READY_FOR_YES}`);
-    await session.press('ctrl-y');
+    await session.until(pattern`${restartTitle('fiberlb', 'node02')}`);
+    await confirmByName(session, 'fiberlb');
     await session.until(pattern`${RECOVERED_IN}`);
     await session.press('q');
     expect(await session.exited).toEqual({ code: 0, signal: undefined });

@@ -14,8 +14,8 @@ type Expectation = {
   readonly shows?: RegExp;
   readonly code?: number;
   readonly output?: RegExp;
-  /** Arguments of systemctl on node02 before the example. */
-  readonly systemctlBefore?: string;
+  /** The service that the operator stops on node02 before the example. */
+  readonly stopsBefore?: string;
   /** A first-boot step has failed before the example. */
   readonly hasFailedStep?: true;
 };
@@ -37,9 +37,9 @@ const EXPECTATIONS: Readonly<Record<string, Expectation>> = {
     hasFailedStep: true,
     output: /as a rerun.*done in/su,
   },
-  'start iam@node02': { systemctlBefore: 'stop iam', ...SHOWS_PROMPT },
-  'start node02 --yes --timeout 5m': { systemctlBefore: 'stop iam', output: /succeeded/u },
-  'start node02 --dry-run': { systemctlBefore: 'stop fiberlb', output: /as a bring-up.*could run/su },
+  'start iam@node02': { stopsBefore: 'iam', ...SHOWS_PROMPT },
+  'start node02 --yes --timeout 5m': { stopsBefore: 'iam', output: /succeeded/u },
+  'start node02 --dry-run': { stopsBefore: 'fiberlb', output: /as a bring-up.*could run/su },
   'systemctl reset-failed node03 --yes': { hasFailedStep: true, output: /failed state cleared/u },
   'wait --for flaredb-cluster-join@node03 --json': { hasFailedStep: true, code: 2, output: /"failed"/u },
 };
@@ -52,11 +52,11 @@ const examples = (await Promise.all(COMMANDS.map(loadCommand)))
   .filter((line) => !TESTED_ELSEWHERE.test(line));
 
 it.each(examples)('the help example `plasmatop %s` gives its expected output', async (line) => {
-  const { shows, code = 0, output = /^/u, systemctlBefore, hasFailedStep } = EXPECTATIONS[line] ?? {};
-  const { run, start, open, onNode, clock } = simulate(hasFailedStep && { scenario: 'join-failure' });
+  const { shows, code = 0, output = /^/u, stopsBefore, hasFailedStep } = EXPECTATIONS[line] ?? {};
+  const { run, start, open, clock } = simulate(hasFailedStep && { scenario: 'join-failure' });
   if (hasFailedStep) await clock.advance(600_000);
   if (line.startsWith('maintenance remove')) await run('maintenance', 'add', 'node02', '--for', '1h');
-  if (systemctlBefore) await onNode('node02', `sudo systemctl ${systemctlBefore}`);
+  if (stopsBefore) await run('stop', `${stopsBefore}@node02`, '--confirm', stopsBefore);
   if (/^(?:replay|report)/u.test(line)) {
     const recorder = start('record');
     await clock.advance(5000);

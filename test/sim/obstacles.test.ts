@@ -88,7 +88,10 @@ it('a check that runs once an hour does not delay the result of an action', asyn
   const { run, onNode, clock } = simulate({ config: { services: { fiberlb: { interval: '1h' } } } });
   await onNode('node02', 'sudo systemctl stop fiberlb');
   const beganMs = clock.now();
-  expect(await run('start', 'fiberlb@node02', '--yes')).toMatchObject({ exitCode: 0, stderr: '' });
+  expect(await run('start', 'fiberlb@node02', '--confirm', 'fiberlb')).toMatchObject({
+    exitCode: 0,
+    stderr: '',
+  });
   expect(clock.now() - beganMs).toBeLessThan(60_000);
 });
 

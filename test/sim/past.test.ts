@@ -64,7 +64,7 @@ it('reports who stopped a service by hand, and the action that ended the inciden
   const { screen, run, onNode, clock } = await openSimulated(SMALL_TERMINAL);
   await onNode('node02', 'sudo -n systemctl stop fiberlb');
   await clock.advance(15_000);
-  await run('start', 'fiberlb@node02', '--yes', '--reason', 'ticket <i>4711</i>');
+  await run('start', 'fiberlb@node02', '--confirm', 'fiberlb', '--reason', 'ticket <i>4711</i>');
   await screen.until(HEALTHY);
   await screen.stop();
   const { stdout, ...result } = await run('report', '--since', '1h');

@@ -77,9 +77,9 @@ it('the progress banner of a restart does not hide a fault on another node', asy
 });
 
 it('the progress banner of a fix does not hide the loss of a second node', async () => {
-  const { screen, world } = await openSimulated({ ...SMALL_TERMINAL, nodes: 5 });
+  const { screen, world, crash } = await openSimulated({ ...SMALL_TERMINAL, nodes: 5 });
   world.inject({ kind: 'vanish', node: 'node05' });
-  for (const node of ['node01', 'node02', 'node03', 'node04']) world.request(node, 'stop', 'k8shost.service');
+  for (const node of ['node01', 'node02', 'node03', 'node04']) crash(node, 'k8shost');
   await screen.until(patternWith('su')`${CAUSE_LABEL} +node05.*F fix`);
   await screen.press('F');
   await confirmDialog(screen);

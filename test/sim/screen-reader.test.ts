@@ -12,7 +12,7 @@ it.each([
 ])(
   'prints an incident, a confirmation and its result as plain lines with the arguments %j and environment %j',
   async (args, env) => {
-    const { open, onNode, clock } = simulate();
+    const { open, crash, clock } = simulate();
     const screen = await open(args, { env });
     /** Presses the keys, and waits for the text in what is written from now on. */
     const expectPrinted = async (text: RegExp, ...keys: readonly string[]): Promise<void> => {
@@ -21,10 +21,10 @@ it.each([
       await clock.until(() => expect(screen.output().slice(outputLengthBefore)).toMatch(text));
     };
     await expectPrinted(HEALTHY);
-    await onNode('node02', 'sudo systemctl stop --no-block fiberlb');
+    crash('node02', 'fiberlb');
     await expectPrinted(/^fiberlb on node02 is down/mu);
     await expectPrinted(/Palette: type what to look for/u, ':');
-    await expectPrinted(/^rest fiber n2: restart fiberlb on node02; 1 of 2$/mu, 'rest fiber n2');
+    await expectPrinted(/^rest fiber n2: restart fiberlb on node02, key r; 1 of 2$/mu, 'rest fiber n2');
     await expectPrinted(
       patternWith(
         'msu',

@@ -104,7 +104,7 @@ it('prints commands that reach the same cluster when they are pasted into a shel
   ]);
 
   expect(await run(...argsParsedByShell(remedy))).toMatchObject({ exitCode: 0 });
-  expect(await run(...argsParsedByShell(command), '--yes')).toMatchObject({ exitCode: 0 });
+  expect(await run(...argsParsedByShell(command), '--confirm', 'fiberlb')).toMatchObject({ exitCode: 0 });
   expect(await run('status', ...flags)).toMatchObject({ exitCode: 0 });
 });
 

@@ -1,7 +1,7 @@
 /** Runs the built program against the demo, as a new user does. test/sim and test/e2e have the details of each step. */
 import { readdirSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { confirmDialog } from '../e2e/confirm.ts';
+import { confirmByName } from '../e2e/confirm.ts';
 import { runProgram } from '../e2e/demo-cluster.ts';
 import {
   createTestDirectory,
@@ -48,7 +48,7 @@ it('the console reports a stopped service, starts it with r and audits the actio
   });
   await session.press('/', 'k8shost', 'enter', 'g', 'r');
   await session.until(/Start k8shost on node02/u);
-  await confirmDialog(session);
+  await confirmByName(session, 'k8shost');
   await session.until(/up in <?\d+ s/u);
   expect(await cluster.audit()).toMatchObject([
     { phase: 'intent', node: 'node02', unit: 'k8shost.service' },

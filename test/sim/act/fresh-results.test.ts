@@ -102,11 +102,11 @@ it('stops a rollout if the poll before its next step shows that the quorum would
   expect(restartedNodes(simulation)).toHaveLength(1);
 });
 
-it('fixes a stopped service even if the poll results were stale when the fix was requested', async () => {
+it('fixes a failed service even if the poll results were stale when the fix was requested', async () => {
   const simulation = await openSimulated();
-  const { screen, clock, onNode } = simulation;
-  await onNode('node02', 'sudo systemctl stop fiberlb');
-  await screen.until(downOn('FiberLB', 'node02'));
+  const { screen, clock, crash } = simulation;
+  crash('node02', 'fiberlb');
+  await screen.until(/FiberLB.*F fix/su);
   // The process is stalled for so long that all answers are outdated.
   await clock.freezeProcess(30_000);
   expect(screen.text()).toContain('stale');

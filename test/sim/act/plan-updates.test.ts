@@ -30,12 +30,12 @@ it('a restart confirmation withholds the confirm key Ctrl-Y while one of its que
 
 it('a fix that gains a step while its confirmation is open runs only after the operator acknowledges the change', async () => {
   const cluster = await openSimulated({ columns: 130, rows: 40 });
-  const { screen, clock, onNode } = cluster;
-  await onNode('node02', 'sudo systemctl stop fiberlb');
+  const { screen, clock, crash } = cluster;
+  crash('node02', 'fiberlb');
   await screen.until('F fix');
   await screen.press('F');
   await screen.until(READY_FOR_YES);
-  await onNode('node03', 'sudo systemctl stop chainfire');
+  crash('node03', 'chainfire');
   await screen.until('The plan has changed');
   for (const waitMs of [1000, 1000, 20_000]) {
     await clock.advance(waitMs);
@@ -50,8 +50,8 @@ it('a fix that gains a step while its confirmation is open runs only after the o
 
 it('a step that the operator drops from a fix does not run, and the fix ends without it', async () => {
   const cluster = await openSimulated({ columns: 80, rows: 24 });
-  const { screen, clock, onNode } = cluster;
-  for (const node of ['node02', 'node03']) await onNode(node, 'sudo systemctl stop fiberlb');
+  const { screen, clock, crash } = cluster;
+  for (const node of ['node02', 'node03']) crash(node, 'fiberlb');
   await clock.advance(10_000);
   await screen.until('F fix');
   expect(await screen.press('F')).toContain('drop a step');
@@ -60,13 +60,13 @@ it('a step that the operator drops from a fix does not run, and the fix ends wit
   await screen.until('you have dropped this step');
   await confirmDialog(screen);
   await screen.until('left alone');
-  expect(await readUnitProperty(cluster, 'node02', 'fiberlb', 'ActiveState')).toBe('inactive');
+  expect(await readUnitProperty(cluster, 'node02', 'fiberlb', 'ActiveState')).not.toBe('active');
   expect(await readUnitProperty(cluster, 'node03', 'fiberlb', 'ActiveState')).toBe('active');
 });
 
 it('a cancelled fix ends without waiting for a start that hangs', async () => {
-  const { screen, clock, onNode, fakeSsh, audit } = await openSimulated({ columns: 130, rows: 40 });
-  await onNode('node02', 'sudo systemctl stop fiberlb');
+  const { screen, clock, crash, fakeSsh, audit } = await openSimulated({ columns: 130, rows: 40 });
+  crash('node02', 'fiberlb');
   await screen.until('F fix');
   fakeSsh.intercept = ({ line }) =>
     line.includes('sudo -n systemctl restart') ? HANGING_COMMAND : undefined;

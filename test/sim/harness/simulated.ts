@@ -261,6 +261,17 @@ export const simulate = ({
     open,
     /** Runs a command to its end, without a terminal. */
     run: (...args: readonly string[]) => start(...args).ended(),
+    /** Lets a service crash at every start until its failed state is reset. The fix repairs that, unlike a stop. */
+    crash: (node: NodeName, service: string): void => {
+      const end = { code: 3, afterMs: 0, line: 'FATAL cannot go on', kills: true };
+      world.inject({
+        kind: 'exits',
+        node,
+        unit: `${service}.service`,
+        ...end,
+        heals: { by: 'reset-failed' },
+      });
+    },
     /** Runs a shell line on a node as the operator would from another terminal. It must succeed. */
     onNode: async (node: NodeName, line: string, user?: string): Promise<string> => {
       const options = { nodes: [{ name: node, target: node }], clock, onState: () => {} };

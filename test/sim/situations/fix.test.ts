@@ -11,6 +11,7 @@ import { causesRemainingAfter, fixActions, recommendedActions } from '../../../s
 import { planAction } from '../../../src/act/plan/plan.ts';
 import { rolloutText } from '../../../src/act/plan/rollout-text.ts';
 import { plannedSteps } from '../../../src/act/plan/steps.ts';
+import { undoneStops } from '../../../src/act/plan/undone-stops.ts';
 import { planRequest } from '../../../src/act/rollout/fix.ts';
 import { createRollouts } from '../../../src/act/rollout/run.ts';
 import { systemClock } from '../../../src/lib/clock.ts';
@@ -26,6 +27,15 @@ import { type Incident, startIncident } from '../../unit/diagnose/situations/inc
 import { SITUATIONS, type Situation } from '../../unit/diagnose/situations/table.ts';
 
 const CHAINFIRE = 'chainfire.service';
+
+/** Takes the unit and its dependants down as if the boot had not started them. The fix would not undo a stop. */
+const leaveUnstarted = (incident: Incident, node: string, unit: string): void => {
+  incident.systemctl(node, 'stop', unit);
+  incident.changeSnapshot(node, (snapshot) => ({
+    ...snapshot,
+    units: snapshot.units.map((one) => (isUp(one) ? one : { ...one, activeExitMs: undefined })),
+  }));
+};
 
 /** Plans and runs the fix, without ssh and the audit log. `meanwhile` runs between the planning and the execution. */
 const runFix = async ({ state, wait, run }: Incident, meanwhile = (): void => {}) => {
@@ -124,9 +134,9 @@ describe('the plan of the fix', () => {
   for (const situation of SITUATIONS)
     deepTest(`runs in the displayed order: ${situation.name}`, () => expectFixRunsInOrder(situation));
 
-  it('the plan of the fix starts the stopped members of a quorum in parallel, and leaves an unrelated stop alone', async () => {
+  it('the plan of the fix starts the missing members of a quorum in parallel, and leaves an unrelated stop alone', async () => {
     const incident = startIncident(5);
-    for (const node of ['node02', 'node04']) incident.systemctl(node, 'stop', CHAINFIRE);
+    for (const node of ['node02', 'node04']) leaveUnstarted(incident, node, CHAINFIRE);
     for (const node of ['node01', 'node03']) incident.systemctl(node, 'stop', 'fiberlb.service');
     incident.wait(30);
     const result = await runFix(incident);
@@ -140,7 +150,7 @@ describe('the plan of the fix', () => {
 
   it('the plan of the fix lists the causes that none of its steps repairs', () => {
     const incident = startIncident();
-    incident.systemctl('node02', 'stop', CHAINFIRE);
+    leaveUnstarted(incident, 'node02', CHAINFIRE);
     incident.wait(30);
     const remainingCauses = () =>
       causesRemainingAfter(
@@ -213,7 +223,7 @@ describe('the fix', () => {
   it('when one step fails, the fix runs the independent steps and ends with "not fixed"', async () => {
     const incident = startIncident();
     incident.crash(CHAINFIRE, ['node02']);
-    incident.systemctl('node03', 'stop', CHAINFIRE);
+    leaveUnstarted(incident, 'node03', CHAINFIRE);
     incident.wait();
     const result = await runFix(incident);
     expect(result.sent).toEqual(['bring-up node03', 'restart chainfire@node02']);
@@ -224,7 +234,7 @@ describe('the fix', () => {
 
   it('when a step is no longer needed, the fix reports the skipped step in its progress and among its steps', async () => {
     const incident = startIncident();
-    for (const node of ['node02', 'node03']) incident.systemctl(node, 'stop', 'fiberlb.service');
+    for (const node of ['node02', 'node03']) leaveUnstarted(incident, node, 'fiberlb.service');
     incident.wait(30);
     const result = await runFix(incident, () => {
       incident.systemctl('node02', 'start', 'fiberlb.service');
@@ -239,8 +249,8 @@ describe('the fix', () => {
 
   it('the fix restarts neither a service that recovered after the confirmation nor a service that stopped after the confirmation', async () => {
     const incident = startIncident();
-    incident.systemctl('node02', 'stop', 'fiberlb.service');
-    incident.systemctl('node03', 'stop', 'fiberlb.service');
+    leaveUnstarted(incident, 'node02', 'fiberlb.service');
+    leaveUnstarted(incident, 'node03', 'fiberlb.service');
     incident.wait(30);
     const result = await runFix(incident, () => {
       incident.systemctl('node03', 'start', 'fiberlb.service');
@@ -258,6 +268,7 @@ const injectFault = (incident: Incident, { kind, service, node }: Fault): void =
   const unit = `${service}.service`;
   if (kind === 'crash') incident.crash(unit, [node]);
   else if (kind === 'stop') incident.systemctl(node, 'stop', unit);
+  else if (kind === 'unstarted') leaveUnstarted(incident, node, unit);
   else if (kind === 'kill') incident.kill(unit, node);
   else if (kind === 'no-ssh') incident.refuseSsh(node);
   else if (kind === 'unreachable') incident.makeUnreachable(node);
@@ -272,7 +283,7 @@ const injectFault = (incident: Incident, { kind, service, node }: Fault): void =
 
 it('for random faults, the first action in the next steps is never refused, and can be planned from that list', async () => {
   const fault = fc.record({
-    kind: fc.constantFrom('crash', 'stop', 'kill', 'mask', 'no-ssh', 'unreachable', 'slow'),
+    kind: fc.constantFrom('crash', 'stop', 'unstarted', 'kill', 'mask', 'no-ssh', 'unreachable', 'slow'),
     service: fc.constantFrom('chainfire', 'flaredb', 'iam', 'fiberlb'),
     node: fc.constantFrom('node01', 'node02', 'node03'),
   });
@@ -308,6 +319,11 @@ it('for random faults, the first action in the next steps is never refused, and 
       // An action that would interrupt a running job needs the typed name, so the fix leaves it to the operator.
       const leftOut = fixPlan.leftOut.find(({ target }) => targetName(target) === targetName(first.target));
       if (leftOut?.why.endsWith('it is a job that has not finished')) return;
+      // The same holds for a start that undoes a stop. A bring-up is limited to the other units.
+      if (undoneStops(cluster, planAction({ ...first, cluster, sudo: true }).changes).length > 0)
+        return void expect(fixPlan.steps.flatMap(({ plan }) => undoneStops(cluster, plan.changes))).toEqual(
+          [],
+        );
       casesWithFix += 1;
       expect(fixPlan.refusals).toEqual([]);
       expect(fixPlan.steps[0]?.plan).toMatchObject(first);
@@ -319,7 +335,7 @@ it('for random faults, the first action in the next steps is never refused, and 
 
 it('the fix does not start a unit that is down for maintenance', () => {
   const incident = startIncident();
-  incident.systemctl('node03', 'stop', CHAINFIRE);
+  leaveUnstarted(incident, 'node03', CHAINFIRE);
   incident.wait();
   const cluster = incident.state();
   const [originalStep] = planRequest({ verb: 'fix', cluster, sudo: false }).steps;
