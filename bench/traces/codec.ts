@@ -14,6 +14,10 @@ export type Upgrade = (fields: Fields) => Fields;
  */
 const UPGRADES: readonly Upgrade[] = [
   (fields) => (fields.role === 'raft' && 'name' in fields ? { ...fields, role: 'member-role' } : fields),
+  (fields) => {
+    const { account: _, ...otherFields } = fields;
+    return 'hasJournal' in fields ? otherFields : fields;
+  },
 ];
 
 const FORMAT = 'plasmatop trace';
