@@ -33,7 +33,7 @@ export type CheckTarget = {
   readonly serverName: string;
   /** The node that listens at `host`, if that is known and is not `node`. */
   readonly holder?: NodeName;
-  /** For a command: the units of its service, which the command is assumed to call. */
+  /** The units of the service: for a command, which is assumed to call them, and for the check of a user unit. */
   readonly units?: readonly UnitName[];
   /** For a group check, whose own `node` is empty: the same check on each member that may be asked. */
   readonly members?: readonly CheckTarget[];
