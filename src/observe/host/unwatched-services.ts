@@ -20,7 +20,7 @@ const PROPERTIES = {
 const NODE_DAEMON = /^(?:systemd-|dbus-:|(?:chronyd?|ntpd?|ntpsec)\.)/u;
 
 const isOsService = (unit: string): boolean =>
-  NODE_DAEMON.test(unit) || OS_UNIT_NAMES.has(unit.replace(/(?:@.*)?\.service$/u, ''));
+  NODE_DAEMON.test(unit) || OS_UNIT_NAMES.has(unit.replace(/(?:@.{0,255})?\.service$/u, ''));
 
 /** The units of a node that have processes, and those that are inactive without a failure. */
 export type ListedUnits = { readonly running: readonly string[]; readonly inactive: readonly string[] };

@@ -113,7 +113,7 @@ export const readCommandLines = async (
   });
   if (failure !== undefined || status !== 'complete') return undefined;
   const hostNames = [node.name, ...parts.name].flatMap((name) => [name, name.split('.')[0] ?? '']);
-  const addresses = capturesIn(parts.addresses, / inet6? ([\da-f.:]+)[ /].* scope global/u);
+  const addresses = capturesIn(parts.addresses, / inet6? ([\da-f.:]{1,45})[ /].{0,200} scope global/u);
   const digest = commandDigester([...hostNames, node.address, ...addresses]);
   const processLines = argumentsByPid(parts.processes);
   return new Map(

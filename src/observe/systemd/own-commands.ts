@@ -22,7 +22,7 @@ const PLAIN_STOP =
   /^(?:\/\S*\/)?(?:(?:kill|pkill|killall|start-stop-daemon|echo|logger)(?: |$)|rm(?: -f)?(?: \S+\.(?:pid|sock|socket|lock))+$)/u;
 /** With one of these words, a program's own stop command may also discard data, as in `docker compose down -v`. */
 const DISCARDING_WORD =
-  / (?:rm|purge|delete|destroy|flush\w*|reset|clean\w*|prune|--volumes)(?: |$)| down .*-v(?: |$)/u;
+  / (?:rm|purge|delete|destroy|flush\w*|reset|clean\w*|prune|--volumes)(?: |$)| down .{0,200}-v(?: |$)/u;
 const INTERPRETER = /^(?:[bd]a)?sh$|^(?:env|python[\d.]*|perl|php|ruby|node|java)$/u;
 
 export const isLocalFile = (path = ''): boolean => !PACKAGED_UNIT.test(path);
@@ -75,9 +75,8 @@ export const isPlainStop = (command: string, startCommands: readonly string[]): 
   const program = programOf(command);
   const isOwnProgram = startCommands.some((start) => programOf(start) === program);
   // Examples are `redis-cli shutdown`, `pg_ctl stop` and Tomcat's `shutdown.sh`.
-  const isControlProgram = /(?:ctl|-cli|admin) .*\b(?:stop|shutdown|quit)\b|\/bin\/shutdown\.sh\b/u.test(
-    command,
-  );
+  const isControlProgram =
+    /(?:ctl|-cli|admin) .{0,200}\b(?:stop|shutdown|quit)\b|\/bin\/shutdown\.sh\b/u.test(command);
   return (isOwnProgram || isControlProgram) && !DISCARDING_WORD.test(command);
 };
 
