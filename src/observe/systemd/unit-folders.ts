@@ -38,7 +38,7 @@ const writableMounts = (values: readonly string[]): readonly string[] =>
     });
 
 /** `runtimeRoot` is the folder below which the unit's manager makes runtime directories. */
-export const foldersOf = (
+const foldersOf = (
   facts: UnitFacts,
   { mainPid, privateTmp, runtimeDirectories, fileSystems }: Fields<typeof PROPERTIES>,
   runtimeRoot: string,
