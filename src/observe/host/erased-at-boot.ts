@@ -14,28 +14,21 @@ const PATH_CHARS = 80;
 
 /** What programs leave in /tmp for their own use. The private folders of units are examined with those units. */
 const SCRATCH_NAMES =
-  `.* *tmp* *temp* *cache* *.log *.pid *.lock sess_* php?????? systemd-private-* ssh-* tmux-* krb5cc_*
+  `.* *tmp* *temp* *cache* *.log *.pid *.lock sess_* systemd-private-* ssh-* tmux-* krb5cc_*
   hsperfdata_* vmware-* pymp-*`.split(/\s+/u);
 
-const isScratchName = SCRATCH_NAMES.flatMap((name, index) => [
-  ...(index === 0 ? [] : ['-o']),
-  '-iname',
-  name,
-]);
-const isFileOrClosedFolder = '( -type f -size +0 -o -type d ! -readable )'.split(' ');
+/** The filter for read-only keys accepts no brackets, so each alternative has its own action. */
+const FIRST_LASTING_FILE = [
+  ...SCRATCH_NAMES.flatMap((name) => ['-iname', name, '-prune', '-o']),
+  ...'-type f -size +0 -print -quit -o -type d -not -readable -print -quit'.split(' '),
+];
 
 export const ERASED_AT_BOOT_PARTS = {
   // A folder in a tmpfs has 40 bytes and 20 for each entry, which shows even if the account may not open it.
   folders: ['find /dev/shm/ /run/ -mindepth 1 -maxdepth 1 -type d -size +40c'.split(' ')],
   mounts: [withKillTimeout(2, 'df', '--output=used,target', '-k', '-t', 'tmpfs')],
   tmpRules: [['systemd-tmpfiles', '--cat-config', '--no-pager']],
-  tmpFiles: [
-    withKillTimeout(
-      2,
-      ...['find', '/tmp/', '-xdev', '-mindepth', '1', '(', ...isScratchName, ')', '-prune'],
-      ...['-o', ...isFileOrClosedFolder, '-print', '-quit'],
-    ),
-  ],
+  tmpFiles: [withKillTimeout(2, 'find', '/tmp/', '-xdev', '-mindepth', '1', ...FIRST_LASTING_FILE)],
 };
 type Parts = Readonly<Record<keyof typeof ERASED_AT_BOOT_PARTS, Lines>>;
 
