@@ -16,10 +16,10 @@ import { missingToolReason } from '../../helpers/tool.ts';
 const servers = createServers();
 afterEach(() => servers.closeAll());
 
-/** Ends the ssh connections that have their sockets in this directory. */
+/** Ends the ssh connections that have their sockets in this directory. They ignore SIGTERM, to survive a logout. */
 const killSshMasters = (directory: string): void => {
   for (const line of execFileSync('ps', ['-eo', 'pid=,args='], { encoding: 'utf8' }).split('\n'))
-    if (line.includes(directory) && / -N /u.test(line)) process.kill(Number.parseInt(line, 10));
+    if (line.includes(directory) && / -N /u.test(line)) process.kill(Number.parseInt(line, 10), 'SIGKILL');
 };
 
 /** Starts a console that watches the service `store` on a node with this address, and waits for the ssh login. */
