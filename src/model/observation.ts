@@ -27,7 +27,7 @@ import { checkIdSchema, mapOf, type Shape } from './schema.ts';
 import { shutdownSchema } from './shutdown.ts';
 import { sshStateSchema } from './ssh-state.ts';
 import { limitsSchema, queuesSchema, trafficSchema, waitsSchema } from './traffic.ts';
-import { unitContentsSchema } from './unit-contents.ts';
+import { unitContentsSchema } from './unit-contents-schema.ts';
 import { unitFoldersSchema } from './unit-folders.ts';
 import { programSchema, titleReadingSchema } from './unit-internals.ts';
 

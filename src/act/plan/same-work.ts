@@ -3,7 +3,7 @@
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import { hasUnit } from '../../model/topology/service-units.ts';
 import type { Service } from '../../model/topology.ts';
-import type { CommandDigest } from '../../model/unit-contents.ts';
+import type { CommandDigest } from '../../model/unit-contents-schema.ts';
 
 /** Returns the commands of the instance's units at their last reading; undefined if they have not been read. */
 const commandsOf = (

@@ -18,7 +18,7 @@ import {
 import { removedDirectories, settingValues } from '../../model/propagation.ts';
 import { isSystemUnit } from '../../model/topology/service-units.ts';
 import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
-import type { UnitContents } from '../../model/unit-contents.ts';
+import type { UnitContents } from '../../model/unit-contents-schema.ts';
 import { hasProcesses } from '../../model/unit-state.ts';
 import type { ChangeSet } from './changes.ts';
 import { unreadHazard } from './unchecked.ts';

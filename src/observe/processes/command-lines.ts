@@ -8,7 +8,7 @@ import { cgroupUnitOf } from '../../model/containers.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import { isSystemOrJob, serviceByUnit } from '../../model/topology/graph.ts';
 import type { UnitName } from '../../model/topology.ts';
-import type { CommandDigest } from '../../model/unit-contents.ts';
+import type { CommandDigest } from '../../model/unit-contents-schema.ts';
 import { isLoaded } from '../../model/unit-state.ts';
 import type { CollectorRun } from '../collect/collector.ts';
 import { capturesIn, type Lines } from '../collect/parts.ts';

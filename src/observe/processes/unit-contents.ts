@@ -8,7 +8,7 @@ import { cgroupUnitOf } from '../../model/containers.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import { isLoopback } from '../../model/partners.ts';
 import { interruptedUnits } from '../../model/planned-change.ts';
-import type { UnitContents } from '../../model/unit-contents.ts';
+import type { UnitContents } from '../../model/unit-contents-schema.ts';
 import { hasProcesses } from '../../model/unit-state.ts';
 import { defineCollector } from '../collect/collector.ts';
 import { FRESH_TABLE } from '../collect/shell.ts';

@@ -8,7 +8,7 @@ import { nodesToCompare } from '../../../../src/act/plan/unit-contents.ts';
 import type { Verb } from '../../../../src/model/action.ts';
 import { REBOOT } from '../../../../src/model/actions/custom-command.ts';
 import type { Observation } from '../../../../src/model/observation.ts';
-import type { UnitContents } from '../../../../src/model/unit-contents.ts';
+import type { UnitContents } from '../../../../src/model/unit-contents-schema.ts';
 import { FAILED, planOn, type Setup, STOPPED, settingsOf, smallCluster } from './small-cluster.ts';
 
 const DEFAULT_CONTENTS: UnitContents = {
