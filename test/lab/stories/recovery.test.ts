@@ -1,6 +1,7 @@
 /** Tests how services that went down recover: by an action in the console, or by systemd. */
 
 import { describe, expect, it } from 'vitest';
+import { confirmByName } from '../../e2e/confirm.ts';
 import { selectInstance } from '../../e2e/select.ts';
 import { paletteKeys } from '../../helpers/keys.ts';
 import { KILLED, LOST_QUORUM, pattern, restartTitle } from '../../helpers/screen-text.ts';
@@ -32,7 +33,11 @@ describe('a service that went down', () => {
     expect((await waitForStatusHeadline(operator, /chainfire/i)).verdict).not.toBe('ok');
 
     await selectInstance(session, 'chainfire', 'node02');
-    await pressAndConfirm(session, paletteKeys('restart'), restartTitle('chainfire', 'node02'));
+    await session.press(...paletteKeys('restart'));
+    await session.until(pattern`${restartTitle('chainfire', 'node02')}`);
+    // Somebody sent the signal, so the stop is a decision, and undoing it needs the name.
+    await session.until(/chainfire on node02 was stopped/);
+    await confirmByName(session, 'chainfire');
     await session.until(/● restart chainfire@node02[\s\S]*recovered/);
     await session.until(HEALTHY_HEADLINE);
     await untilAllActiveOn('node02');
