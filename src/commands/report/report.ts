@@ -12,6 +12,7 @@ import { evidenceChainOf } from '../../diagnose/clues/evidence.ts';
 import { faultFindings, SPREAD_MS } from '../../history/incident/findings.ts';
 import { createIncident, type Incident, withOperatorActions } from '../../history/incident/incident.ts';
 import {
+  isSentByActions,
   type OperatorAction,
   operatorActionsOf,
   uniqueOperatorActions,
@@ -84,9 +85,13 @@ const illustrate = async (
   const cluster = (await recording.at(worstMs))?.cluster;
   const finding = cluster && faultFindings(cluster)[0];
   const last = await recording.at(Math.max(incident.fromMs, incident.toMs - 1));
+  // The timeline has the actions already.
+  const reported = last
+    ? nodeEvents(last.cluster).filter((event) => !isSentByActions(event, incident.actions))
+    : [];
   return {
     incident,
-    news: last ? rankedNews(last.cluster, [...last.events, ...nodeEvents(last.cluster)]) : [],
+    news: last ? rankedNews(last.cluster, [...last.events, ...reported]) : [],
     evidence: finding ? evidenceChainOf(cluster, finding) : [],
     screens: [
       ...(worst.fromMs - fromMs < SPREAD_MS ? [] : await pictureAt(fromMs, 'at the start')),

@@ -23,6 +23,7 @@ import type { Rollout } from '../../model/rollout.ts';
 import { stepByName } from '../../model/topology/graph.ts';
 import { hasUnit } from '../../model/topology/service-units.ts';
 import type { Topology } from '../../model/topology.ts';
+import type { NodeEvent } from '../node-events.ts';
 
 /** An action, a rollout, or a command that somebody ran on a node. */
 export type OperatorAction = {
@@ -167,3 +168,10 @@ export const isCommandOf = (action: OperatorAction, change: Change & { readonly 
   change.kind === 'sudo' &&
   change.command.startsWith('systemctl ') &&
   wasRunningOn(action, change.node, change.atMs);
+
+/** True if the event is a command that starts or stops units, and one of plasmatop's actions sent it to each node. */
+export const isSentByActions = ({ atMs, report }: NodeEvent, actions: readonly OperatorAction[]): boolean =>
+  report.controlsUnits === true &&
+  report.nodes.every((node) =>
+    actions.some((action) => !action.isManual && wasRunningOn(action, node, atMs)),
+  );
