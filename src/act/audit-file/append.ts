@@ -15,6 +15,9 @@ const NEWLINE = 0x0a;
 /** How often to start again because the file was rotated or deleted while it was being written. */
 const MAX_ATTEMPTS = 20;
 
+/** An incomplete last line that does not grow for this long has no writer any more. */
+const TORN_AFTER_MS = 200;
+
 /** The audit file is not safe to write to. Carries what is wrong and how to fix it. */
 export class UnsafeLocation extends Error {
   readonly remedy: string;
@@ -89,15 +92,25 @@ export const checkAppendable = (location: AuditLocation): void => {
   refuseFullDisk(existingPath);
 };
 
-/** Whether the last line is incomplete, as after a crash. The next record must then start on a new line. */
 const endsMidLine = async (handle: FileHandle, size: number): Promise<boolean> => {
   if (size === 0) return false;
   const { buffer, bytesRead } = await handle.read(Buffer.alloc(1), 0, 1, size - 1);
   return bytesRead === 1 && buffer[0] !== NEWLINE;
 };
 
-const writeAndSync = async (handle: FileHandle, size: number, line: string): Promise<void> => {
-  const bytes = Buffer.from((await endsMidLine(handle, size)) ? `\n${line}` : line);
+/**
+ * Whether the last line stays incomplete, as after a crash. The next record must then start on a new line. One look is
+ * not enough: the kernel extends the file page by page, so another console's record can be visible in part.
+ */
+const endsWithTornLine = async (handle: FileHandle, size: number, clock: Clock): Promise<boolean> => {
+  if (!(await endsMidLine(handle, size))) return false;
+  await new Promise<void>((resolve) => clock.after(TORN_AFTER_MS, resolve));
+  const { size: laterSize } = await handle.stat();
+  return laterSize === size || endsWithTornLine(handle, laterSize, clock);
+};
+
+const writeAndSync = async (handle: FileHandle, text: string): Promise<void> => {
+  const bytes = Buffer.from(text);
   // One write call per record, so that lines from several consoles never mix.
   const { bytesWritten } = await handle.write(bytes);
   if (bytesWritten < bytes.length) {
@@ -129,7 +142,7 @@ export const appendLine = async (location: AuditLocation, line: string): Promise
           rotationError = error;
         }
       }
-      await writeAndSync(handle, size, line);
+      await writeAndSync(handle, (await endsWithTornLine(handle, size, clock)) ? `\n${line}` : line);
       if (size === 0) await syncDirectory(dirname(file));
       // If the file was rotated meanwhile, the record still exists. If it was deleted, the record must be written
       // again.

@@ -23,6 +23,7 @@ import * as fc from 'fast-check';
 import { afterEach, describe, expect, it } from 'vitest';
 import type { AuditRecord } from '../../../../src/act/audit/records.ts';
 import { auditLine, currentOperator, openAudit, thisProcess } from '../../../../src/act/audit-file/audit.ts';
+import { type Clock, systemClock } from '../../../../src/lib/clock.ts';
 import { waitFor } from '../../../helpers/wait-for.ts';
 
 const cleanups: (() => void)[] = [];
@@ -113,6 +114,17 @@ describe('the audit writer', () => {
     const lines = readFileSync(file, 'utf8').split('\n');
     expect(lines[0]).toBe('{"id":"torn","ve');
     expect(lines.slice(1, -1).map((line) => JSON.parse(line).phase)).toEqual(['intent', 'outcome']);
+  });
+
+  it('the audit writer adds no empty line after a record that another console is still writing', async () => {
+    const file = join(tempDirectory(), 'audit.jsonl');
+    appendFileSync(file, '{"id":"oth');
+    const finishOtherRecord: Clock['after'] = (ms, callback) => {
+      appendFileSync(file, 'er"}\n');
+      return systemClock.after(ms, callback);
+    };
+    await openAudit(file, user, { clock: { ...systemClock, after: finishOtherRecord } }).write(intent);
+    expect(recordsIn(file).map((record) => record.id)).toEqual(['other', intent.id]);
   });
 
   it('after the audit file is removed, the next write creates the file again', async () => {
