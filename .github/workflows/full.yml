@@ -43,6 +43,12 @@ jobs:
           persist-credentials: false
       - if: matrix.job == 'openssh'
         uses: mamba-org/setup-micromamba@v2
+      - if: matrix.job == 'mutation'
+        uses: actions/cache@v5
+        with:
+          path: ~/.cache/plasmatop-mutation.json
+          key: mutation-${{ github.run_id }}
+          restore-keys: mutation-
       - run: .ci/full "$JOB"
         env:
           JOB: ${{ matrix.job }}

@@ -42,6 +42,8 @@ export type Setting = {
   readonly isFirstBoot?: boolean;
   /** The number of those hosts, if it is not the usual one of the cluster. */
   readonly hosts?: number | undefined;
+  /** The lab is already running, and the trial continues its cluster. */
+  readonly isRunning?: boolean;
 };
 
 const nodesOf = ({ cluster, account = 'viewer', hosts }: Setting): readonly string[] =>
@@ -197,8 +199,10 @@ export const withRig = async <T>(setting: Setting, trial: (rig: Rig) => Promise<
     }
   };
   try {
-    await lab.down();
-    await lab.run([isFirstBoot ? 'prepare' : 'up', ...(setting.hosts ? [`${setting.hosts}`] : [])]);
+    if (!setting.isRunning) {
+      await lab.down();
+      await lab.run([isFirstBoot ? 'prepare' : 'up', ...(setting.hosts ? [`${setting.hosts}`] : [])]);
+    }
     // One successful attempt is enough to prepare a fault. `startUser` waits for three before anything is measured.
     if (!isFirstBoot) await settle(lab, LAB_USER, 1, signal);
     return await trial({

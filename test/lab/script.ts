@@ -8,7 +8,7 @@ export const labScript = fileURLToPath(new URL('lab.sh', import.meta.url));
 export const LAB_TIMEOUT_MS = 90_000;
 
 /** What runs on the hosts. Each cluster has its own stories. */
-const cluster = process.env.LAB_CLUSTER || 'plasmacloud';
+export const cluster = process.env.LAB_CLUSTER || 'plasmacloud';
 /** The stories in `trixie/` need a newer systemd than Debian 12 has. */
 const common = process.env.LAB_SUITE === 'trixie' ? '{,trixie/}' : '';
 export const stories = `test/lab/stories/${cluster === 'plasmacloud' ? common : `${cluster}/`}*.test.ts`;

@@ -1,3 +1,6 @@
+import { homedir } from 'node:os';
+import { join } from 'node:path';
+
 // The options are described at https://stryker-mutator.io/docs/stryker-js/configuration/.
 export default {
   mutate: ['src/act/{plan,rollout}/**/*.ts'],
@@ -16,7 +19,8 @@ export default {
   reporters: ['progress-append-only', 'survivors', 'clear-text', 'html'],
   clearTextReporter: { reportMutants: false, reportTests: false },
   htmlReporter: { fileName: 'coverage/mutation.html' },
-  incrementalFile: 'coverage/mutation.json',
+  // The results are kept outside the checkout, so that a fresh clone can use them.
+  incrementalFile: join(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'plasmatop-mutation.json'),
   tempDirName: 'coverage/stryker',
   cleanTempDir: 'always',
   ignorePatterns: [

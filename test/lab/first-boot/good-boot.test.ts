@@ -1,9 +1,16 @@
-/** Watches the whole first boot of a cluster, from before its hosts are powered on. */
+/** Watches the whole first boot of a cluster, from before its hosts are powered on, and then its first healthy minutes. */
 import { expect, inject, it, vi } from 'vitest';
+import { runHealthy } from '../../../bench/faults/healthy.ts';
+import { failsHealthy, healthyText, scoreHealthy } from '../../../bench/faults/healthy-score.ts';
+import { withRig } from '../../../bench/faults/rig.ts';
 import type { Moment } from '../../../src/history/recording/moment.ts';
+import { program } from '../../e2e/driver.ts';
 import { HEALTHY } from '../../helpers/screen-text.ts';
 import { lab, nodes } from '../hosts.ts';
+import { cluster as clusterName, workerLabEnv } from '../script.ts';
 import { BOOT_WAIT, openWithNodeNames, type WatchingConsole } from './watching.ts';
+
+const HEALTHY_MS = 600_000;
 
 /** Lists the outages at one moment: in the headline, of services and of instances. */
 const outagesAt = ({ cluster }: Moment): readonly string[] => [
@@ -48,4 +55,17 @@ it('a console that watches a first boot reports no outage, and discovers the sam
   );
   await earlyConsole.session.until(HEALTHY);
   expect(await displayedOutages(earlyConsole)).toEqual([]);
+});
+
+// This story continues the cluster that the one above has booted. The gate replays healthy minutes from their traces,
+// but a replay cannot test the collectors.
+it('in ten healthy minutes after the first boot, a new console raises no alarm, and causes no errors on the nodes', {
+  timeout: HEALTHY_MS + 3 * BOOT_WAIT.timeout,
+}, async ({ skip, signal }) => {
+  skip(inject('whyNoLab') !== '', inject('whyNoLab'));
+  const setting = { cluster: clusterName, lab: workerLabEnv().LAB_NAME, isRunning: true, program, signal };
+  const watched = await withRig(setting, (rig) => runHealthy(rig, HEALTHY_MS));
+  const score = scoreHealthy(watched);
+  console.log(healthyText(score, watched));
+  expect(failsHealthy(score), 'the score above').toBe(false);
 });
