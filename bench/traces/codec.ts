@@ -15,8 +15,9 @@ export type Upgrade = (fields: Fields) => Fields;
 const UPGRADES: readonly Upgrade[] = [
   (fields) => (fields.role === 'raft' && 'name' in fields ? { ...fields, role: 'member-role' } : fields),
   (fields) => {
+    if (!('hasJournal' in fields)) return fields;
     const { account: _, ...otherFields } = fields;
-    return 'hasJournal' in fields ? otherFields : fields;
+    return otherFields;
   },
 ];
 
@@ -26,20 +27,28 @@ const isFields = (value: unknown): value is Fields => typeof value === 'object' 
 
 /** Returns the path of a stored field that its schema has dropped. A renamed optional field would vanish silently. */
 const droppedField = (stored: unknown, parsed: unknown): string | undefined => {
-  if (!isFields(stored) || !isFields(parsed)) return undefined;
+  if (stored === parsed || !isFields(stored) || !isFields(parsed)) return undefined;
   const keptFields = parsed instanceof Map ? [...parsed] : parsed;
-  for (const name in stored) {
-    if (!(name in keptFields)) return name;
-    const innerPath = droppedField(stored[name], Reflect.get(keptFields, name));
+  // A `for … in` would turn each index of an array into a string, which is slow.
+  for (const name of Array.isArray(stored) ? stored.keys() : Object.keys(stored)) {
+    if (!(name in keptFields)) return String(name);
+    const innerPath = droppedField((stored as Fields)[name], (keptFields as Fields)[name]);
     if (innerPath !== undefined) return `${name}.${innerPath}`;
   }
   return undefined;
 };
 
+/** Applies the upgrades to every object in `value`, which it changes. A reviver of JSON.parse is several times slower. */
+const upgraded = (value: Fields, upgrades: readonly Upgrade[]): Fields => {
+  for (const name of Array.isArray(value) ? value.keys() : Object.keys(value)) {
+    const inner = value[name];
+    if (isFields(inner)) value[name] = upgraded(inner, upgrades);
+  }
+  return Array.isArray(value) ? value : upgrades.reduce((fields, step) => step(fields), value);
+};
+
 const parseEntry = (line: string, upgrades: readonly Upgrade[]): Entry => {
-  const upgrade = (_: string, value: unknown) =>
-    isFields(value) && !Array.isArray(value) ? upgrades.reduce((fields, step) => step(fields), value) : value;
-  const stored: unknown = JSON.parse(line, upgrades.length > 0 ? upgrade : undefined);
+  const stored = upgraded(JSON.parse(line) as Fields, upgrades);
   const { data, error } = entrySchema.safeParse(stored);
   const path = error?.issues[0]?.path.join('.') ?? droppedField(stored, data);
   if (data === undefined || path !== undefined)

@@ -10,9 +10,9 @@ import {
   traceNames,
   writeAcceptedScores,
 } from './files.ts';
-import { type Result, regressionsOf, storyLines, sumRow, TITLE_ROW, totalRows } from './report.ts';
-import { scoreTrace } from './score.ts';
-import { createScreenCheck } from './screen-rules.ts';
+import { scoreInParallel } from './parallel.ts';
+import { regressionsOf, sumRow, TITLE_ROW, totalRows } from './report.ts';
+import type { Scored } from './score-worker.ts';
 
 const storedNames = traceNames();
 const { flags, names } = readArguments(
@@ -30,30 +30,27 @@ const readOrRefuse = (name: string) => {
   }
 };
 
-const brokenScreenRules: string[] = [];
-
-/** Prints the result, unless the trace is set aside and was not asked for by its name. */
-const resultOf = (name: string): Result => {
-  const trace = readOrRefuse(name);
-  const { timeline, truth } = trace;
-  const screen = createScreenCheck();
-  const { seconds, score } = scoreTrace(trace, screen.check);
-  brokenScreenRules.push(...screen.brokenRules().map((text) => `${name}: ${text}`));
-  const result = { name, score, isIncident: truth.causes.length > 0 };
-  if (isSetAside(name) && !names.includes(name)) return result;
-  console.log(sumRow(name, [result]));
-  if (flags.has('story'))
-    console.log(
-      [`${truth.diagnosis} (load ${timeline.load} for each core)`, ...storyLines(seconds, timeline), ''].join(
-        '\n',
-      ),
-    );
-  return result;
+/** Prints each result, unless the trace is set aside and was not asked for by its name. */
+const scoreAll = async (): Promise<readonly Scored[]> => {
+  const wantsStory = flags.has('story');
+  const requests = (names.length > 0 ? names : storedNames).map((name) => ({ name, wantsStory }));
+  const all: Scored[] = [];
+  for await (const [name, outcome] of scoreInParallel(requests)) {
+    if ('whyUnreadable' in outcome) return refuse(`${name}: ${outcome.whyUnreadable}`, 65);
+    all.push(outcome);
+    if (!isSetAside(name) || names.includes(name))
+      console.log([sumRow(name, [outcome.result]), ...outcome.story].join('\n'));
+  }
+  return all;
 };
 
-const scoreAndCompare = (): void => {
+const scoreAndCompare = async (): Promise<void> => {
   console.log(TITLE_ROW);
-  const results = (names.length > 0 ? names : storedNames).map(resultOf);
+  const scored = await scoreAll();
+  const results = scored.map(({ result }) => result);
+  const brokenScreenRules = scored.flatMap(({ result, brokenRules }) =>
+    brokenRules.map((text) => `${result.name}: ${text}`),
+  );
   const groups = Map.groupBy(results, ({ name }) => (isSetAside(name) ? 'set aside' : 'for tuning'));
   for (const [title, group] of groups) console.log(`\n${totalRows(title, group)}`);
 
@@ -103,6 +100,6 @@ const checkNeeds = (): void => {
   for (const { text } of ablate(doubtfulParts, storedNames, readOrRefuse)) console.error(text);
 };
 
-if (!flags.has('ablate')) scoreAndCompare();
+if (!flags.has('ablate')) await scoreAndCompare();
 else if (names.length === 0) checkNeeds();
 else for (const { text } of ablate(PART_NAMES, names, readOrRefuse)) console.log(text);
