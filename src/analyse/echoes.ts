@@ -66,8 +66,7 @@ export const addPossibleEchoes = (
     if (!hasAddress && !kinds.has(line.unit)) continue;
     const isError = reportsFailure(line) || TURNED_AWAY.test(line.text);
     if (!isError && !(hasAddress && connectionsMs.has(line.unit))) continue;
-    const unitKinds = kinds.get(line.unit) ?? new Map<string, Kind>();
-    kinds.set(line.unit, unitKinds);
+    const unitKinds = kinds.getOrInsertComputed(line.unit, () => new Map());
     const group = groupOfText(line.text);
     if (!unitKinds.has(group) && unitKinds.size >= KEPT.kinds) continue;
     const earlierMs = unitKinds.get(group)?.timesMs ?? [];

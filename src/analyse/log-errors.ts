@@ -77,8 +77,7 @@ export const addJournalLines = (
   for (const [unit, unitLines] of Map.groupBy(withoutEchoes(lines), (line) => line.unit)) {
     const log = logs.get(unit);
     if (log === undefined) continue;
-    const tally = journals.get(log) ?? { ...newTally(), queriedUntilMs: 0 };
-    journals.set(log, tally);
+    const tally = journals.getOrInsertComputed(log, () => ({ ...newTally(), queriedUntilMs: 0 }));
     countLines(
       tally,
       unitLines.filter(({ atMs }) => atMs > tally.queriedUntilMs),

@@ -69,8 +69,7 @@ const createInventoryBuilder = () => {
   const ensureGroup = (name: string): Group => {
     if (!GROUP_NAME.test(name))
       throw new NodeListError(`"${name}" is not a valid group name`, 'use letters, digits, "-", "_" and "."');
-    const group = groups.get(name) ?? { name, vars: {}, parents: new Set() };
-    groups.set(name, group);
+    const group = groups.getOrInsert(name, { name, vars: {}, parents: new Set() });
     if (groups.size > MAX_GROUPS)
       throw new NodeListError(`it has more than ${MAX_GROUPS} groups`, 'name a smaller inventory');
     return group;

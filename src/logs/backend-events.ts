@@ -100,11 +100,8 @@ export const isAboutBackend = (text: string): boolean =>
     text,
   );
 
-const ensureWorker = ({ workers }: BalancerLog, pid: string): Worker => {
-  const worker = workers.get(pid) ?? { backends: new Map() };
-  workers.set(pid, worker);
-  return worker;
-};
+const ensureWorker = ({ workers }: BalancerLog, pid: string): Worker =>
+  workers.getOrInsertComputed(pid, () => ({ backends: new Map() }));
 
 const ensureHistory = ({ backends, startMs }: Worker, name: string, atMs: number): BackendHistory => {
   const history = backends.get(name) ?? {

@@ -92,12 +92,9 @@ const filterCache = new WeakMap<readonly LogRow[], Map<string, readonly LogRow[]
 /** The rows that pass the filter, cached per list of rows and filter. */
 export const filterRows = (rows: readonly LogRow[], logFilter: LogFilter): readonly LogRow[] => {
   if (logFilter.search === '' && logFilter.priority >= EVERY_PRIORITY) return rows;
-  const cache = filterCache.get(rows) ?? new Map<string, readonly LogRow[]>();
-  filterCache.set(rows, cache);
+  const cache = filterCache.getOrInsertComputed(rows, () => new Map());
   const key = `${logFilter.priority} ${logFilter.isOnly} ${logFilter.search}`;
-  const visibleRows = cache.get(key) ?? rows.filter((row) => isVisible(row, logFilter));
-  cache.set(key, visibleRows);
-  return visibleRows;
+  return cache.getOrInsertComputed(key, () => rows.filter((row) => isVisible(row, logFilter)));
 };
 
 /** The index of the nearest row that matches the search, from `from` in steps of `step`; undefined without a match. */

@@ -225,11 +225,8 @@ export const createTheme = ({ ascii, isUtf8 = true, color, name = 'default' }: T
     glyph: (verdict) => GLYPHS[verdict][ascii ? 1 : 0],
     border: ascii ? 'classic' : 'round',
     styles: stylesBy((spec) => styleOf(color, palette, spec)),
-    onBar: (tone) => {
-      const barTheme = barThemes.get(tone) ?? { ...theme, styles: barStyles(color, palette, tone) };
-      barThemes.set(tone, barTheme);
-      return barTheme;
-    },
+    onBar: (tone) =>
+      barThemes.getOrInsertComputed(tone, () => ({ ...theme, styles: barStyles(color, palette, tone) })),
   };
   return theme;
 };

@@ -83,8 +83,7 @@ export const createEarlyRenewals = () => {
     },
     /** Whether the check's connection from `openedAtMs` must be replaced now. */
     isDue: ({ id, service }: CheckTarget, openedAtMs: number): boolean => {
-      const checks = (checksByService.get(service) ?? new Set<CheckId>()).add(id);
-      checksByService.set(service, checks);
+      const checks = checksByService.getOrInsertComputed(service, () => new Set()).add(id);
       return checks.size <= MAX_EARLY_RENEWALS && openedAtMs < (latestFaultMs.get(service) ?? -Infinity);
     },
   };

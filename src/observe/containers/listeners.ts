@@ -28,10 +28,7 @@ export const parseListeners = (lines: Lines): ReadonlyMap<number, readonly Inner
   let listeners: InnerListener[] = [];
   for (const line of lines) {
     const pid = Number(/^==> \/proc\/(\d{1,9})\//u.exec(line)?.[1]);
-    if (pid > 0) {
-      listeners = byPid.get(pid) ?? [];
-      byPid.set(pid, listeners);
-    }
+    if (pid > 0) listeners = byPid.getOrInsert(pid, []);
     const [, address, port = ''] = LISTENING_ROW.exec(line) ?? [];
     if (address !== undefined && address !== DOCKER_DNS)
       listeners.push({ address, port: Number.parseInt(port, 16) });

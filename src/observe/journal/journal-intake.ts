@@ -78,8 +78,7 @@ export const createJournalIntake = (units: UnitSet, options: IntakeOptions) => {
     backlogLeft -= 1;
     const unit = unitOfRawLine(text, units);
     if (unit === undefined) return;
-    const lines = pendingByUnit.get(unit) ?? [];
-    pendingByUnit.set(unit, lines);
+    const lines = pendingByUnit.getOrInsert(unit, []);
     order += 1;
     lines.push({ order, content: text });
     unparsedChars += text.length;

@@ -86,11 +86,8 @@ export type KnownConfigurations = Map<string, Reading & { readonly startedMs: nu
 const knownByConnection = new WeakMap<object, KnownConfigurations>();
 
 /** Returns the readings that `readConfiguration` reuses on this connection. A caller may add those of an earlier run. */
-export const knownConfigurations = (shell: NodeShell): KnownConfigurations => {
-  const known = knownByConnection.get(shell.key) ?? new Map();
-  knownByConnection.set(shell.key, known);
-  return known;
-};
+export const knownConfigurations = (shell: NodeShell): KnownConfigurations =>
+  knownByConnection.getOrInsertComputed(shell.key, () => new Map());
 
 const areFilesUnchanged = async (shell: NodeShell, { stamps }: Reading): Promise<boolean> => {
   const stats = stamps.length > 0 ? await statFiles(shell, stamps.map(pathOf)) : undefined;

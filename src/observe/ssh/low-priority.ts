@@ -7,8 +7,7 @@ const queues = new WeakMap<SshConnection['spareChannels'], PQueue>();
 
 /** Makes commands wait for a spare channel before their timeout starts. Higher priority goes first. */
 export const lowPriority = (connection: SshConnection, priority = 0): SshConnection => {
-  const queue = queues.get(connection.spareChannels) ?? new PQueue();
-  queues.set(connection.spareChannels, queue);
+  const queue = queues.getOrInsertComputed(connection.spareChannels, () => new PQueue());
   const enqueue = <T>(run: () => Promise<T>): Promise<T> => {
     queue.concurrency = connection.spareChannels();
     return queue.add(run, { priority });

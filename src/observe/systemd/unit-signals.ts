@@ -115,9 +115,7 @@ export class UnitSignals {
   }
 
   #pendingOf(unit: UnitName): Pending {
-    const pending = this.#pending.get(unit) ?? { changed: new Map(), ends: [] };
-    this.#pending.set(unit, pending);
-    return pending;
+    return this.#pending.getOrInsertComputed(unit, () => ({ changed: new Map(), ends: [] }));
   }
 
   #takeProperties(unit: UnitName, [, dict]: readonly unknown[]): void {
