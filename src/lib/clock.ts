@@ -42,5 +42,6 @@ export const utcOffsetMinutes = (atMs: number): number => -new Date(atMs).getTim
 /** Returns the IANA name of the local time zone, or its offset in minutes if it has none, as with a rule in TZ. */
 export const localZone = (nowMs: number): string | number => {
   const name: string | undefined = new Intl.DateTimeFormat().resolvedOptions().timeZone;
-  return name === undefined || name === 'Etc/Unknown' ? utcOffsetMinutes(nowMs) : name;
+  // For TZ=GMT+3, which is west of UTC, Intl answers +03:00.
+  return name === undefined || /^[+-]|^Etc\/Unknown$/u.test(name) ? utcOffsetMinutes(nowMs) : name;
 };

@@ -111,7 +111,7 @@ describe('the source tree', () => {
         file !== 'lib/clock.ts' &&
         // The entry point passes its random function to all other modules.
         file !== 'cli.ts' &&
-        /\bDate\.now\b|\bnew Date\(\)|\bMath\.random\b/.test(withoutComments(read(file))),
+        /\bDate\.now\b|\bnew Date\(\)|\bTemporal\.Now\b|\bMath\.random\b/.test(withoutComments(read(file))),
     );
     expect(offenders).toEqual([]);
   });

@@ -1,5 +1,6 @@
 /** Defines what a flag is, the types of its value, and the flags that several commands share. */
 import { suggestName } from '../../config/topology/names.ts';
+import { localZone } from '../../lib/clock.ts';
 import { parseDuration } from '../../model/text/clock-time.ts';
 import { type PastTime, parsePastTime } from '../../model/text/past-time.ts';
 import { MAIN_VIEWS } from '../../state/main-views.ts';
@@ -104,7 +105,7 @@ export const duration: ValueType<number> = {
 export const time: ValueType<PastTime> = {
   placeholder: 'WHEN',
   read: (input) =>
-    parsePastTime(input) ??
+    parsePastTime(input, localZone) ??
     new InvalidValue('a time', 'Write it like 2h, "1 hour ago", today, 09:41 or "2026-11-23 09:41".'),
   negative: true,
 };

@@ -1,5 +1,5 @@
 /** Formats durations, times and dates for display. */
-import { type TimeZone, wallMs } from './time-zone.ts';
+import { LAST_MS, type TimeZone, wallMs } from './time-zone.ts';
 
 const SECOND = 1000;
 const MINUTE = 60 * SECOND;
@@ -59,8 +59,7 @@ export const displayedLatencyMs = (ms: number): number =>
 export const formatSpan = (ms: number): string =>
   ms < 1000 ? `${ms} ms` : `${Number((ms / 1000).toFixed(3))} s`;
 
-/** The last time that a `Date` can hold. A damaged recording may contain any time, and must still be displayed. */
-const LAST_MS = 8.64e15;
+/** A damaged recording may contain any time, and must still be displayed. */
 const isoTime = (atMs: number): string => new Date(Math.max(-LAST_MS, Math.min(LAST_MS, atMs))).toISOString();
 
 /** Time of day: `14:02:31`. */

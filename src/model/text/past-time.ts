@@ -1,6 +1,7 @@
 /** Reads a moment on the command line, in the notations of systemd.time(7), or as a duration before now. */
 
 import { parseClock } from './clock-time.ts';
+import { type TimeZone, zonedTime } from './time-zone.ts';
 
 /**
  * Maps the current time to the moment, both in ms since the epoch. A time of day is its last occurrence, or that of
@@ -41,51 +42,49 @@ const parseRelative = (text: string): PastTime | undefined => {
 const DAY_NAMES = ['yesterday', 'today', 'tomorrow'];
 /** An optional weekday, day, time of day and zone. */
 const MOMENT =
-  /^(?:(?:mon|tue|wed|thu|fri|sat|sun)[a-z]{0,6} )?(?<day>(?:\d\d)?\d\d-\d\d?-\d\d?|yesterday|today|tomorrow)?[T ]?(?:(?<clock>\d\d?:\d\d(?::\d\d)?)(?<fraction>\.\d{1,9})?)? ?(?<zone>Z|UTC|[+-]\d\d(?::?\d\d)?)?$/iu;
+  /^(?:(?:mon|tue|wed|thu|fri|sat|sun)[a-z]{0,6} )?(?<day>(?:\d\d)?\d\d-\d\d?-\d\d?|yesterday|today|tomorrow)?[T ]?(?:(?<clock>\d\d?:\d\d(?::\d\d)?)(?<fraction>\.\d{1,9})?)? ?(?<zone>Z|UTC|[+-](?:[01]\d|2[0-3])(?::?[0-5]\d)?)?$/iu;
 
-type Day = readonly [year: number, month: number, date: number];
+/** Returns the local time zone at a moment. Temporal's own answer would be UTC for a TZ without a name, such as EST5. */
+type LocalZone = (nowMs: number) => TimeZone;
 
-/** Converts between moments and days: in local time, or at an offset such as +01:00. */
-const calendarOf = (zone: string | undefined) => {
-  const [, sign = '+', hours = 0, minutes = 0] = /^([+-])(\d\d):?(\d\d)?$/u.exec(zone ?? '') ?? [];
-  const offsetMs = Number(`${sign}1`) * (Number(hours) * 60 + Number(minutes)) * 60_000;
-  return {
-    dayOf: (atMs: number, laterDays: number): Day => {
-      const date = new Date(atMs + offsetMs);
-      return zone === undefined
-        ? [date.getFullYear(), date.getMonth(), date.getDate() + laterDays]
-        : [date.getUTCFullYear(), date.getUTCMonth(), date.getUTCDate() + laterDays];
-    },
-    momentOf: (day: Day, ofDayMs: number): number =>
-      zone === undefined
-        ? new Date(...day, 0, 0, 0, ofDayMs).getTime()
-        : Date.UTC(...day) + ofDayMs - offsetMs,
-  };
+/** Temporal's name for a zone, such as `Europe/Berlin` or `-05:00`. */
+const zoneId = (zone: TimeZone): string => {
+  if (typeof zone === 'string') return zone.replace(/^Z$/iu, 'UTC');
+  const distance = new Temporal.PlainTime().add({ minutes: Math.abs(Math.trunc(zone)) });
+  return `${zone < 0 ? '-' : '+'}${distance.toString({ smallestUnit: 'minute' })}`;
 };
 
 /** Undefined for a day that does not exist, such as the 31st of June. */
-const parseDay = (text: string): Day | undefined => {
+const parseDay = (text: string): Temporal.PlainDate | undefined => {
   const [year = 0, month = 0, date = 0] = text.split('-').map(Number);
-  const day = [year < 100 ? 2000 + year : year, month - 1, date] as const;
-  return new Date(Date.UTC(...day)).getUTCMonth() === month - 1 ? day : undefined;
+  try {
+    return new Temporal.PlainDate(year < 100 ? 2000 + year : year, month, date);
+  } catch {
+    return undefined;
+  }
 };
 
-const parseAbsolute = (text: string): PastTime | undefined => {
+const parseAbsolute = (text: string, localZone: LocalZone): PastTime | undefined => {
   const { day: dayText, clock, fraction = 0, zone } = MOMENT.exec(text)?.groups ?? {};
   const clockMs = clock === undefined ? 0 : parseClock(clock);
   if (clockMs === undefined || (dayText ?? clock) === undefined) return undefined;
-  const ofDayMs = clockMs + Math.floor(Number(fraction) * 1000);
-  const { dayOf, momentOf } = calendarOf(zone);
-  const near = (atMs: number, laterDays: number): number => momentOf(dayOf(atMs, laterDays), ofDayMs);
+  const plainTime = new Temporal.PlainTime().add({
+    milliseconds: clockMs + Math.floor(Number(fraction) * 1000),
+  });
+  const zoneAt = (nowMs: number): string => zoneId(zone ?? localZone(nowMs));
+  const momentOn = (day: Temporal.PlainDate, nowMs: number): number =>
+    day.toZonedDateTime({ plainTime, timeZone: zoneAt(nowMs) }).epochMilliseconds;
+  const near = (nowMs: number, days: number): number =>
+    momentOn(zonedTime(nowMs, zoneAt(nowMs)).toPlainDate().add({ days }), nowMs);
   if (dayText === undefined)
     return (nowMs, afterMs = -Infinity) =>
       near(nowMs, near(nowMs, 0) > nowMs && near(nowMs, -1) >= afterMs ? -1 : 0);
   const nameIndex = DAY_NAMES.indexOf(dayText.toLowerCase());
   if (nameIndex >= 0) return (nowMs) => near(nowMs, nameIndex - 1);
   const day = parseDay(dayText);
-  return day && (() => momentOf(day, ofDayMs));
+  return day && ((nowMs) => momentOn(day, nowMs));
 };
 
 /** Parses `2h`, `-2h`, `2 hours ago`, `today`, `09:41`, `2026-11-23 09:41 UTC` or `@SECONDS`; undefined for other text. */
-export const parsePastTime = (text: string): PastTime | undefined =>
-  parseRelative(text) ?? parseAbsolute(text);
+export const parsePastTime = (text: string, localZone: LocalZone): PastTime | undefined =>
+  parseRelative(text) ?? parseAbsolute(text, localZone);

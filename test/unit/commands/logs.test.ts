@@ -7,6 +7,7 @@ import { describe, expect, it } from 'vitest';
 import { chooseJournals, journalQueryFromFlags } from '../../../src/commands/logs.ts';
 import { loadConfig } from '../../../src/config/load.ts';
 import type { Config } from '../../../src/config/types.ts';
+import { localZone } from '../../../src/lib/clock.ts';
 import { parsePastTime } from '../../../src/model/text/past-time.ts';
 import { resultOrRefusalText } from '../../helpers/refusal.ts';
 
@@ -91,7 +92,10 @@ describe('the times of plasmatop logs', () => {
   const at = (hours: number, date = 23) => new Date(2026, 10, date, hours).getTime();
   const spanOf = (since: string, until: string) =>
     resultOrRefusalText(() =>
-      journalQueryFromFlags({ since: parsePastTime(since), until: parsePastTime(until) }, at(10)),
+      journalQueryFromFlags(
+        { since: parsePastTime(since, localZone), until: parsePastTime(until, localZone) },
+        at(10),
+      ),
     );
 
   it('a time of day after --until is its last occurrence, or that of today if --since is later', () => {
