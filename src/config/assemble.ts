@@ -226,6 +226,7 @@ const withUserChecks = (
 const uiSettings = (
   { options, settings, report }: Context,
   commands: NonNullable<Config['commands']>,
+  note: Report,
 ): Config['ui'] => ({
   // The fonts of the Linux console lack most of the symbols.
   ascii: options.ascii ?? (!isUtf8(options.env) || options.env.TERM === 'linux'),
@@ -233,7 +234,7 @@ const uiSettings = (
   theme: settings.theme,
   mouse: settings.mouse,
   screenReader: options.screenReader ?? false,
-  keys: readKeys(settings, commands, report),
+  keys: readKeys(settings, commands, report, note),
   ...(settings.banner !== undefined && { banner: settings.banner }),
 });
 
@@ -282,9 +283,12 @@ export const assembleConfig = (
 
   const poll = readPoll(settings.poll ?? {}, report);
   const notes = [...(selection.notes ?? [])];
+  const note: Report = (...problem) => {
+    if (parsed !== undefined) notes.push(parsed.problemAt(...problem));
+  };
   // With discovery, an unknown service is not an error, because it may be found later.
-  const noteUnknownService: typeof report = (...problem) => {
-    if (options.discovered !== undefined && parsed !== undefined) notes.push(parsed.problemAt(...problem));
+  const noteUnknownService: Report = (...problem) => {
+    if (options.discovered !== undefined) note(...problem);
   };
   const reportUnknownService = mayFindMoreServices(context) ? noteUnknownService : report;
   const topology = applyServiceSettings(baseTopology, settings, poll, report, reportUnknownService);
@@ -322,7 +326,7 @@ export const assembleConfig = (
     tls: { ...pem, insecure: options.insecure || settings.tls.insecure },
     credentials,
     ssh: sshSettings(context),
-    ui: uiSettings(context, commands),
+    ui: uiSettings(context, commands, note),
     notify: notifySettings(context, notifyProgram),
     record: recordSettings(context, identity.inventory.id, identity.nodeIds),
     // A flag can switch read-only mode on, but not off.

@@ -4,7 +4,7 @@ import { type CustomCommand, REBOOT } from '../model/actions/custom-command.ts';
 import { customCommandKey } from '../state/custom-commands.ts';
 import { BINDINGS } from '../state/keys/bindings.ts';
 import { readChord } from '../state/keys/chords.ts';
-import { keyFaults, remappable } from '../state/keys/remap.ts';
+import { keyFaults, remappable, withoutTakenDefaults } from '../state/keys/remap.ts';
 import { customCommandBinding } from '../state/keys/tables/custom-commands.ts';
 import type { ConfigFile } from './schema.ts';
 import { suggestName } from './topology/names.ts';
@@ -13,6 +13,10 @@ import { reportIfUnknown } from './topology/references.ts';
 import type { Config } from './types.ts';
 
 const COMMANDS = remappable(BINDINGS);
+/** The commands of earlier releases, each with what replaces it. Their keys must not keep the console from opening. */
+const REMOVED_COMMANDS: ReadonlyMap<string, string> = new Map([
+  ['reboot-all', 'give the key to reboot, which reboots the marked nodes, or those of the selected row'],
+]);
 const NONE = 'none';
 /** YAML gives a lone `!`, `&` or `*` a meaning of its own. */
 const QUOTE_REMEDY = 'write the key in quotes: "!"';
@@ -48,16 +52,25 @@ const addCustomKeys = (
   return customKeyPaths;
 };
 
-/** Returns the keys of each command. Reports invalid keys, keys that cannot be assigned and conflicts. */
+/**
+ * Returns the keys of each command. Reports invalid keys, keys that cannot be assigned and conflicts. `note` is for a
+ * problem that does not make the configuration invalid.
+ */
 export const readKeys = (
   { keys: keySettings = {}, commands = [] }: ConfigFile,
   customCommands: readonly CustomCommand[],
   report: Report,
+  note: Report,
 ): Config['ui']['keys'] => {
   const keys = new Map<string, readonly string[]>();
   /** Commands with invalid keys; they are left out of the search for conflicts. */
   const invalidCommands = new Set<string>();
   for (const [command, value] of Object.entries(keySettings)) {
+    const replacement = REMOVED_COMMANDS.get(command);
+    if (replacement !== undefined) {
+      note(['keys', command], `the command ${command} no longer exists, so its key is ignored`, replacement);
+      continue;
+    }
     if (!COMMANDS.includes(command)) {
       report(
         ['keys', command],
@@ -74,12 +87,15 @@ export const readKeys = (
   const bindings = [...BINDINGS, ...customCommands.map(customCommandBinding)].filter(
     ({ command }) => !invalidCommands.has(command),
   );
-  const validKeys = new Map([...keys].filter(([command]) => !invalidCommands.has(command)));
+  const validKeys = withoutTakenDefaults(
+    bindings,
+    new Map([...keys].filter(([command]) => !invalidCommands.has(command))),
+  );
   for (const { command, index, message, remedy } of keyFaults(bindings, validKeys)) {
     const indexPath = Array.isArray(keySettings[command]) && index !== undefined ? [index] : [];
     report(customKeyPaths.get(command) ?? ['keys', command, ...indexPath], message, remedy);
   }
-  return keys;
+  return validKeys;
 };
 
 const READ_TIMEOUT_MS = 10_000;

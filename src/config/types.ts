@@ -33,7 +33,7 @@ export type Config = {
   readonly file?: string;
   /** All files that were read. A change to any of them changes the configuration. */
   readonly files: readonly string[];
-  /** The skipped parts of an Ansible inventory, and the settings for services that discovery has not found. */
+  /** The skipped parts of an Ansible inventory, and the settings for removed commands or undiscovered services. */
   readonly notes?: readonly Problem[];
   /** The flags that chose this cluster, quoted for a shell. The commands that plasmatop prints repeat them. */
   readonly clusterFlags?: string;

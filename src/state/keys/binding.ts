@@ -21,6 +21,8 @@ export type Scope = 'view' | ViewId | (typeof INPUT_SCOPES)[number];
 export type KeyRow<Name extends string = string> = {
   /** Empty if only the palette has the command. In all views, a chord belongs to one command. */
   readonly chords: readonly Chord[];
+  /** An earlier release left this key free, so a configuration may use it. The command then has no key. */
+  readonly isKeyOptional?: true;
   readonly command: Name;
   readonly scopes: readonly Scope[];
   /**

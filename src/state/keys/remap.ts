@@ -42,6 +42,18 @@ const sharedViews = (binding: KeyRow, other: KeyRow): readonly Scope[] =>
     ? other.scopes
     : binding.scopes.filter((view) => other.scopes.includes(view) || other.scopes.includes('view'));
 
+/** Returns the configured keys, and no key for each command whose optional default key they use in the same view. */
+export const withoutTakenDefaults = (table: readonly KeyRow[], keys: KeyMap): KeyMap => {
+  const isTaken = (row: KeyRow): boolean =>
+    table.some(
+      (other) =>
+        keys.get(other.command)?.some((chord) => row.chords.includes(chord)) &&
+        sharedViews(row, other).length > 0,
+    );
+  const displaced = table.filter((row) => row.isKeyOptional && !keys.has(row.command) && isTaken(row));
+  return new Map([...keys, ...displaced.map(({ command }) => [command, []] as const)]);
+};
+
 /** Finds keys given to two commands in the same view. The one that was configured last is at fault. */
 const conflictsBetweenCommands = (table: readonly KeyRow[], keys: KeyMap): readonly KeyFault[] => {
   const rowsByCommand = Map.groupBy(

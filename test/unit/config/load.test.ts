@@ -16,7 +16,14 @@ import { loadTopology } from '../../../src/config/topology/load.ts';
 import type { Config } from '../../../src/config/types.ts';
 import { formatProblems, type Problem } from '../../../src/model/config-problem.ts';
 import { serviceByName } from '../../../src/model/topology/graph.ts';
+import { customCommandKey } from '../../../src/state/custom-commands.ts';
+import { BINDINGS } from '../../../src/state/keys/bindings.ts';
+import { chordLabel } from '../../../src/state/keys/chords.ts';
+import { isFixed } from '../../../src/state/keys/remap.ts';
+import { resolve } from '../../../src/state/keys/resolve.ts';
 import { caseCount } from '../../helpers/cases.ts';
+import { RELEASES, releasedNames } from '../../helpers/released-names.ts';
+import { sampleStore } from '../../helpers/sample-cluster.ts';
 import { createTestCa } from '../../helpers/tls.ts';
 
 let directory = '';
@@ -233,6 +240,56 @@ describe('configured key bindings', () => {
     ]);
     expect(keyProblems('  confirm: x\n')).toEqual([
       expect.stringMatching(/^3 keys\.confirm: there is no command confirm/u),
+    ]);
+  });
+});
+
+describe('the keys in the configuration of an earlier release', () => {
+  const commandOf = (text: string, chord: string): string | undefined => {
+    const { ui, commands } = configFrom(`nodes: [node01]\n${text}`);
+    const resolution = resolve(sampleStore('healthy', { keys: ui.keys, commands }).getState(), chord);
+    return 'command' in resolution ? resolution.command : undefined;
+  };
+
+  it('a key for rerun runs that command', () => {
+    expect(commandOf('keys: { rerun: Y }', 'Y')).toBe('rerun');
+  });
+
+  it('a key for a removed command is ignored, with a note that names the replacement', () => {
+    const { ui, notes } = configFrom('nodes: [node01]\nkeys:\n  reboot-all: B\n  shell: S');
+    expect([...ui.keys]).toEqual([['shell', ['S']]]);
+    expect(notes).toMatchObject([
+      { line: 3, path: 'keys.reboot-all', remedy: expect.stringContaining('give the key to reboot') },
+    ]);
+  });
+
+  it.each(RELEASES)('every name under keys of release %s is accepted', (release) => {
+    const entries = releasedNames(release, 'key-names').map((name) => `${name.replace('keys.', '')}: none`);
+    expect(configFrom(`nodes: [node01]\nkeys: { ${entries.join(', ')} }`).ui.keys.get('fix')).toEqual([]);
+  });
+
+  it('a key that a release left free can be configured in every view, even if it now has a default command', () => {
+    const newChords = BINDINGS.filter((binding) => !isFixed(binding))
+      .flatMap(({ chords }) => chords)
+      .filter((chord) =>
+        RELEASES.some((release) => !releasedNames(release, 'default-keys').includes(chordLabel(chord))),
+      );
+    expect(newChords).toContain('d');
+    for (const chord of newChords)
+      expect(commandOf(`keys: { pause: ${JSON.stringify(chord)} }`, chord), 'set isKeyOptional').toBe(
+        'pause',
+      );
+  });
+
+  it('a new default key gives way to a custom command, but not to a command of another view', () => {
+    const customCommand = 'commands: [{ name: disks, key: d, run: [df], changes: false }]';
+    expect(commandOf(customCommand, 'd')).toBe(customCommandKey('disks'));
+    expect(commandOf('keys: { logs-raw: d }', 'd')).toBe('tree-mode');
+  });
+
+  it('a new default key is refused if the configuration gives it to its own command and to another one', () => {
+    expect(problemsIn('nodes: [node01]\nkeys: { tree-mode: d, pause: d }')).toMatchObject([
+      { path: 'keys.pause' },
     ]);
   });
 });

@@ -104,6 +104,7 @@ export const RARE_ACTION_KEYS = [
     'restart',
     'Restart the selected service. On the row of a service: its failing nodes, or all of them, one at a time. On the row of a node: its failing service, or all its services.',
   ),
+  verbKey('rerun', 'Run a first-boot step, or the job of a timer, again.'),
   verbKey(
     'bring-up',
     'Start the enabled services and the boot steps that are stopped on this node. A failed service needs start.',

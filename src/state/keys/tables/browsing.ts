@@ -193,6 +193,7 @@ export const BROWSING_KEYS = [
   },
   {
     chords: ['d'],
+    isKeyOptional: true,
     command: 'tree-mode',
     scopes: ['tree'],
     title: 'by dependency',
