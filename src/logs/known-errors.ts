@@ -240,7 +240,9 @@ const patternIn = (record: LogRecord): ErrorPattern | undefined => {
   // NUL marks the text that a client may have chosen, and keeps the positions of the rest.
   const masked = message.replace(CLIENT_TEXT, (part) => '\0'.repeat(part.length));
   const context = source === undefined ? text : `${source} ${text}`;
+  // The first test spares most patterns the copy with the flag `g`.
   const matchesOutsideClientText = (pattern: RegExp): boolean =>
+    pattern.test(message) &&
     [...message.matchAll(new RegExp(pattern, `g${pattern.flags}`))].some(
       ({ index }) => masked[index] !== '\0',
     );

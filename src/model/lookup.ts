@@ -146,11 +146,7 @@ export const oncePerCluster = <T, Evaluation extends ClusterHealth = ClusterHeal
   compute: (cluster: Evaluation) => T,
 ): ((cluster: Evaluation) => T) => {
   const cache = new WeakMap<Evaluation, T>();
-  return (cluster) => {
-    const value = cache.get(cluster) ?? compute(cluster);
-    cache.set(cluster, value);
-    return value;
-  };
+  return (cluster) => cache.getOrInsertComputed(cluster, compute);
 };
 
 /** The state of a first-boot step; undefined for other subjects, and for a step without a problem. */

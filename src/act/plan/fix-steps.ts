@@ -9,6 +9,7 @@ import { actionName, targetName, unitLabel } from '../../model/actions/action-na
 import type { Cluster } from '../../model/cluster.ts';
 import { type Finding, subjectName } from '../../model/finding.ts';
 import type { NodeName } from '../../model/inventory.ts';
+import { oncePerCluster } from '../../model/lookup.ts';
 import { maintenanceFor, maintenanceOnUnit } from '../../model/maintenance-windows.ts';
 import { changedUnits, changesOfKind, type PlannedChange } from '../../model/planned-change.ts';
 import type { RolloutPlan } from '../../model/rollout.ts';
@@ -119,7 +120,7 @@ const mayFixRun = (
 };
 
 /** Returns true if the fix has a step to run, or else why its first step is left out; undefined without any step. */
-export const hasProvedStep = (cluster: Cluster): true | string | undefined => {
+export const hasProvedStep = oncePerCluster((cluster: Cluster): true | string | undefined => {
   const causes = outageCauses(cluster);
   let firstReason: string | undefined;
   for (const action of fixActions(cluster, causes)) {
@@ -129,7 +130,7 @@ export const hasProvedStep = (cluster: Cluster): true | string | undefined => {
   }
   const refusedStep = plannedSteps(cluster).find((step) => step.isRefused && isStepFor(causes, step));
   return firstReason ?? (refusedStep && `${refusedStep.message} needs your decision: ${refusedStep.why}`);
-};
+});
 
 /** The steps for `causes` that the guard has refused, and the last resorts, each with the reason why the fix omits it. */
 export const stepsOmittedFromFix = (
