@@ -2,6 +2,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config';
+import { NATIVE_MODULES } from './test/helpers/native-modules.ts';
 import { TEST_TIMEOUT_MS, WAIT_TIMEOUT_MS } from './test/helpers/timeouts.ts';
 
 const UNIT = 'test/{unit,frames}/**/*.test.{ts,tsx}';
@@ -23,7 +24,12 @@ const computing = {
   maxWorkers: availableParallelism(),
   sequence: { groupOrder: 0 },
   // Simulations allocate many short-lived objects, and no core is free for the garbage collector's threads.
-  execArgv: ['--min-semi-space-size=64', '--max-semi-space-size=64', '--single-threaded-gc'],
+  execArgv: [
+    '--min-semi-space-size=64',
+    '--max-semi-space-size=64',
+    '--single-threaded-gc',
+    ...NATIVE_MODULES.execArgv,
+  ],
 };
 const waiting = { maxWorkers: availableParallelism() + 1, sequence: { groupOrder: 1 } };
 
@@ -35,8 +41,8 @@ const SET_UP = [
 ];
 
 const tier = (test: TestProjectInlineConfiguration['test']): TestProjectInlineConfiguration => ({
-  oxc: { jsx: { development: false } },
   test: {
+    ...NATIVE_MODULES,
     // Starting a process for each file would take as long as the tests themselves.
     isolate: false,
     setupFiles: SET_UP,
@@ -67,6 +73,8 @@ export default defineConfig({
         include: [process.env.PICTURES_GALLERY ? 'test/pictures/gallery.ts' : 'test/pictures/*.test.ts'],
         // Each file gets its own process, so that module state from another test cannot change a picture.
         isolate: true,
+        // `vi.mock` needs vitest's loader.
+        experimental: { ...NATIVE_MODULES.experimental, nodeLoader: true },
         setupFiles: ['test/pictures/same-machine.ts', ...SET_UP],
         env: { SUDO_USER: '', SSH_CONNECTION: '' },
         testTimeout: 900_000,

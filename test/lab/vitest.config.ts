@@ -1,10 +1,12 @@
 import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'vitest/config';
+import { NATIVE_MODULES } from '../helpers/native-modules.ts';
 import { LAB_TIMEOUT_MS, stories, storyLabs, watchesFirstBoot } from './script.ts';
 
 /** Runs the stories on real hosts: one at a time within a file, and as many files at a time as there are labs. */
 export default defineConfig({
   test: {
+    ...NATIVE_MODULES,
     root: fileURLToPath(new URL('../../', import.meta.url)),
     include: [watchesFirstBoot ? 'test/lab/first-boot/*.test.ts' : stories],
     globalSetup: ['test/helpers/build.ts', 'test/lab/set-up.ts'],

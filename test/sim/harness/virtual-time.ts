@@ -1,6 +1,8 @@
 /** Virtual time for one test. Timers fire only when the test lets time pass, and real I/O takes no virtual time. */
 import { setImmediate as turn } from 'node:timers/promises';
 import { Gunzip } from 'node:zlib';
+// Ink compiles WebAssembly when it is loaded. Node does not list that work, so virtual time would pass meanwhile.
+import 'ink';
 import { vi } from 'vitest';
 import { type Clock, systemClock } from '../../../src/lib/clock.ts';
 
@@ -24,18 +26,6 @@ const STEP_MS = 100;
 
 /** Node's names of work that ends by itself in real time: file access, child processes, and the next turn. */
 const REAL_WORK = /Req|^Immediate$|^ProcessWrap$/u;
-
-type ModuleState = {
-  readonly resolvingModules: ReadonlySet<string>;
-  readonly evaluatedModules: { readonly idToModuleMap: ReadonlyMap<string, Record<string, unknown>> };
-};
-
-/** `vi.dynamicImportSettled` asks the same, but waits a real millisecond first, and this is asked after each timer. */
-const isImporting = (): boolean => {
-  const state: ModuleState = Reflect.get(globalThis, '__vitest_worker__');
-  const modules = [...state.evaluatedModules.idToModuleMap.values()];
-  return state.resolvingModules.size > 0 || modules.some(({ promise, evaluated }) => promise && !evaluated);
-};
 
 /** Node does not list zlib's work among its active resources, so the streams with a chunk in progress are noted here. */
 const unpacking = new Set<Gunzip>();
@@ -67,8 +57,7 @@ const isUnpacking = (): boolean => {
 const settle = async (): Promise<void> => {
   for (;;) {
     await turn();
-    if (isImporting()) await vi.dynamicImportSettled();
-    else if (!isUnpacking() && !process.getActiveResourcesInfo().some((name) => REAL_WORK.test(name))) return;
+    if (!isUnpacking() && !process.getActiveResourcesInfo().some((name) => REAL_WORK.test(name))) return;
   }
 };
 
@@ -103,14 +92,20 @@ export const startVirtualTime = (): VirtualClock => {
 
   const until: VirtualClock['until'] = async (assertion, limitMs = LIMIT_MS) => {
     await settle();
-    for (let passedMs = 0; ; passedMs += STEP_MS) {
+    const { stackTraceLimit } = Error;
+    for (let passedMs = 0; passedMs < limitMs; passedMs += STEP_MS) {
       try {
+        // Thousands of attempts may fail, and nobody reads their stack traces.
+        Error.stackTraceLimit = 0;
         return assertion();
-      } catch (error) {
-        if (passedMs >= limitMs) throw error;
+      } catch {
+        // The last attempt, below, reports the error.
+      } finally {
+        Error.stackTraceLimit = stackTraceLimit;
       }
       await advance(STEP_MS);
     }
+    return assertion();
   };
 
   return {
