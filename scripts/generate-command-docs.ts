@@ -47,7 +47,7 @@ export const commandsDocument = async (): Promise<string> => {
     'The commands that accept a flag are named in italics.',
     flagList(commands),
     '## Exit codes',
-    'Where the meaning of a code depends on the command, the command is named in parentheses. The actions are `restart`, `start`, `stop` and `systemctl`.',
+    'Where the meaning of a code depends on the command, the command is named in parentheses. The actions are `restart`, `reload`, `start`, `stop` and `systemctl`.',
     list(exitCodes),
   ].join('\n\n')}\n`;
 };
