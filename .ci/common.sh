@@ -25,4 +25,4 @@ has_passed_tests() { grep -Eq 'Tests +.*[1-9][0-9]* passed' <(sed 's/\x1b\[[0-9;
 # The packages that the lab needs to boot its hosts.
 lab_packages='openssh-client curl systemd-container mmdebstrap iproute2 openssl util-linux procps e2fsprogs nftables'
 # The tests of .ci/run talk to a real ssh, tmux, shells, HAProxy, Prometheus and the Monitoring Plugins.
-gate_packages='openssh-server tmux bash-completion zsh fish man-db mandoc jq haproxy socat prometheus chromium busybox tinysshd gawk mawk monitoring-plugins-basic'
+gate_packages='openssh-server tmux bash-completion zsh fish man-db mandoc jq haproxy socat prometheus chromium busybox tinysshd gawk mawk monitoring-plugins-basic shellcheck'

@@ -9,7 +9,7 @@ export XDG_STATE_HOME
 trap 'rm -rf "$XDG_STATE_HOME"' EXIT
 
 lab_folder=${LAB_DIR:-${XDG_CACHE_HOME:-/var/tmp}/plasmatop-lab}${LAB_NAME:+/labs/$LAB_NAME}
-nodes=(--nodes node01,node02,node03)
+nodes=(--nodes 'node01,node02,node03')
 [ "$cluster" != plasmacloud ] || nodes=(--config "$lab_folder/plasmatop.yaml")
 
 plasmatop() { "$lab" jump "$program" "$@" "${nodes[@]}" </dev/null; }

@@ -1,7 +1,8 @@
-// Runs the tier of tests that the first argument names. The quick tier also checks lint, types and dead code.
+// Runs the tier of tests that the first argument names. The quick tier also runs the static checks.
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
+import { missingToolReason } from '../test/helpers/tool.ts';
 import { root, run } from './shell.mjs';
 
 const bin = (name) => join(root, 'node_modules', '.bin', name);
@@ -40,12 +41,14 @@ const check = async (title, ...command) => {
   return { title, output: await text(child.stdout), code: await ended };
 };
 
+const hasShellCheck = missingToolReason('shellcheck') === undefined;
 const checks = [
   check('lint', bin('biome'), 'check', '--error-on-warnings', '.'),
   // With several threads, tsc needs twice the CPU time, which would slow down the tests that run in parallel.
   check('types', bin('tsc'), '-p', '.', '--singleThreaded'),
   check('patterns', join(root, 'scripts', 'lint-patterns.ts')),
   check('dead code', bin('knip')),
+  ...(hasShellCheck ? [check('shell scripts', join(root, 'scripts', 'lint-shell.ts'))] : []),
 ];
 const failed = new Promise((resolve) => {
   for (const one of checks) one.then((end) => end.code !== 0 && resolve(end));
