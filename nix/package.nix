@@ -1,5 +1,5 @@
 # Installs the bundle of a release, and runs it on the Node of nixpkgs. The bundle has no dependencies, so nothing is
-# fetched or compiled. Use this file from the release's plasmatop-VERSION.tgz, because a checkout has no bundle.
+# fetched or compiled. Use this file from the plasmatop-VERSION.tgz of `npm pack`, because a checkout has no bundle.
 {
   lib,
   stdenvNoCC,

@@ -1,12 +1,18 @@
 // Builds all release files in release/. docs/install.md describes each file.
+// With --quick, it builds only for this machine's architecture, leaves out the .rpm, and compresses less.
 import { createHash } from 'node:crypto';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { parseArgs } from 'node:util';
 import { ARCHITECTURES, makeExecutables } from './release/executable.mjs';
 import { makeLinuxPackages } from './release/linux-packages.mjs';
-import { makeNpmPackage } from './release/npm-package.mjs';
-import { fail, root, run } from './shell.mjs';
+import { fail, root, run, runNpm } from './shell.mjs';
+
+const { quick } = parseArgs({ options: { quick: { type: 'boolean' } } }).values;
+const { machines, formats, gzipLevel } = quick
+  ? { machines: [process.arch], formats: ['.deb'], gzipLevel: 1 }
+  : { machines: ARCHITECTURES, formats: ['.deb', '.rpm'], gzipLevel: 6 };
 
 const releaseFolder = join(root, 'release');
 rmSync(releaseFolder, { recursive: true, force: true });
@@ -14,9 +20,10 @@ mkdirSync(releaseFolder);
 const workFolder = mkdtempSync(join(tmpdir(), 'plasmatop-release-'));
 process.once('exit', () => rmSync(workFolder, { recursive: true, force: true }));
 
-makeNpmPackage(workFolder, releaseFolder);
+if (runNpm(['pack', '--pack-destination', releaseFolder, '--loglevel=error']) !== 0)
+  fail('npm pack failed', 'Its error is above.');
 
-const nodeLicence = makeExecutables(workFolder, releaseFolder);
+const nodeLicence = makeExecutables(machines, workFolder, releaseFolder);
 
 // The files for the nodes get their own archive, for users who download only the single executable.
 const owner = ['--owner=0', '--group=0', '--numeric-owner'];
@@ -26,7 +33,7 @@ if (run('tar', ['-czf', join(releaseFolder, 'plasmatop-share.tar.gz'), ...owner,
 const licences = join(releaseFolder, 'licences.txt');
 const texts = [join(root, 'LICENSE'), join(root, 'dist', 'licences.txt'), nodeLicence];
 writeFileSync(licences, texts.map((file) => readFileSync(file, 'utf8')).join(`\n${'='.repeat(80)}\n\n`));
-makeLinuxPackages(ARCHITECTURES, licences, workFolder, releaseFolder);
+makeLinuxPackages({ machines, formats, gzipLevel, licences, work: workFolder, out: releaseFolder });
 
 const sums = readdirSync(releaseFolder).map((name) => {
   const sum = createHash('sha256').update(readFileSync(join(releaseFolder, name)));

@@ -1,12 +1,14 @@
 // Makes a fresh clone ready: checks the version of Node, installs the packages and builds. Each step is skipped if it
 // has been done. This file runs before any package is installed, and must load on an old Node to report its version.
 import { createHash } from 'node:crypto';
-import { lstatSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, lstatSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { fail, hasContent, root, run, runNpm, withLock } from './shell.mjs';
 
 const at = (...parts) => join(root, ...parts);
+
+const readJson = (file) => JSON.parse(readFileSync(file, 'utf8'));
 
 const hashFiles = (files) => {
   const hash = createHash('sha256');
@@ -28,7 +30,7 @@ export const toolEnv = () => ({
 });
 
 const requireCurrentNode = () => {
-  const minimum = JSON.parse(readFileSync(at('package.json'), 'utf8')).engines.node.replace('>=', '');
+  const minimum = readJson(at('package.json')).engines.node.replace('>=', '');
   if (process.versions.node.localeCompare(minimum, 'en', { numeric: true }) < 0)
     fail(
       `needs Node ${minimum} or newer, and this is ${process.versions.node} (${process.execPath})`,
@@ -36,18 +38,39 @@ const requireCurrentNode = () => {
     );
 };
 
+/** Whether node_modules has the versions of package-lock.json, whichever command of npm has installed them. */
+const hasLockedPackages = () => {
+  // npm writes this file last, so an install that was interrupted lacks it.
+  if (!existsSync(at('node_modules', '.package-lock.json'))) return false;
+  const { '': _checkout, ...packages } = readJson(at('package-lock.json')).packages;
+  return Object.entries(packages).every(([folder, { version, optional }]) => {
+    const manifest = at(folder, 'package.json');
+    return existsSync(manifest) ? readJson(manifest).version === version : optional;
+  });
+};
+
+const CI_FLAGS = [
+  // NODE_ENV=production would otherwise leave out all packages.
+  '--include=dev',
+  // No package needs its install script, and our own `prepare` would wait forever for the lock that we hold.
+  '--ignore-scripts',
+  // The npm that runs `prepare` passes on its own flags in the environment, as in `npm pack --dry-run`.
+  '--global=false',
+  '--location=project',
+  '--dry-run=false',
+  '--no-audit',
+  '--no-fund',
+  '--loglevel=error',
+];
+
 const installPackages = () => {
   // A worktree may link to the packages of another checkout. Installing would empty that checkout's folder.
   if (lstatSync(at('node_modules'), { throwIfNoEntry: false })?.isSymbolicLink()) return;
-  const stamp = at('node_modules', '.plasmatop-installed');
-  const wanted = hashFiles([at('package-lock.json')]);
-  if (hasContent(stamp, wanted)) return;
+  if (hasLockedPackages()) return;
   process.stderr.write('Installing the packages into node_modules (about 260 MB). This is done only once.\n');
-  // NODE_ENV=production would otherwise leave out the packages that build and test. No package needs its install script.
-  const flags = ['--include=dev', '--ignore-scripts', '--no-audit', '--no-fund', '--loglevel=error'];
-  if (runNpm(['ci', ...flags]) !== 0)
+  // The standard output belongs to the task, such as the file name that `npm pack` prints.
+  if (runNpm(['ci', ...CI_FLAGS], { stdio: ['inherit', process.stderr, 'inherit'] }) !== 0)
     fail('npm ci failed', 'Its error is above. Check that the npm registry is reachable.');
-  writeFileSync(stamp, wanted);
 };
 
 /** Builds dist/, unless it was built from the present sources. Exits if the build fails. */

@@ -7,17 +7,18 @@ import { fetchNpmCopy, NPM_COPY } from './fetch-node.mjs';
 export const ARCHITECTURES = ['x64', 'arm64'];
 
 /**
- * Writes `plasmatop-linux-ARCH` into the folder `out`, and uses the folder `work` for temporary files. Only the Node
- * binaries with a pinned checksum are embedded, whichever Node runs this script. Returns the path of Node's licence.
+ * Writes `plasmatop-linux-ARCH` into the folder `out` for each of `machines`, which must include this machine's
+ * architecture, and uses the folder `work` for temporary files. Only the Node binaries with a pinned checksum are
+ * embedded, whichever Node runs this script. Returns the path of Node's licence.
  */
-export const makeExecutables = (work, out) => {
+export const makeExecutables = (machines, work, out) => {
   if (process.platform !== 'linux' || !ARCHITECTURES.includes(process.arch))
     fail('the release cannot be made on this machine', `Use Linux on ${ARCHITECTURES.join(' or ')}.`);
   const nodes = Object.fromEntries(
-    ARCHITECTURES.map((arch) => [arch, fetchNpmCopy(NPM_COPY, arch, join(work, `node-${arch}`))]),
+    machines.map((arch) => [arch, fetchNpmCopy(NPM_COPY, arch, join(work, `node-${arch}`))]),
   );
   const bundles = readdirSync(join(root, 'dist')).filter((name) => name.endsWith('.js'));
-  for (const arch of ARCHITECTURES) {
+  for (const arch of machines) {
     const configFile = join(work, `sea-${arch}.json`);
     const config = {
       // The executable keeps this path, so it must not name the folder of the checkout.

@@ -7,6 +7,11 @@ import { fail, root, run } from '../shell.mjs';
 
 const { version, description } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
 const [summary] = description.split(', ');
+/**
+ * apt and dnf do nothing if the version of a file is already installed, and many commits share a version. The time of
+ * the build, as in 1.20270109213000, makes each package an upgrade of the earlier ones.
+ */
+const revision = `1.${Temporal.Now.instant().toString({ smallestUnit: 'second' }).replaceAll(/\D/g, '')}`;
 const ABOUT = 'It reads systemd over SSH and the health endpoints over HTTPS, DNS and TCP.';
 
 const EXAMPLE = `# yaml-language-server: $schema=plasmatop.schema.json
@@ -54,13 +59,13 @@ const layOut = (tree, zshFolder, executable, licences) => {
 };
 
 // gzip, because any dpkg and rpm can read it, and the others take minutes for Node's binary.
-const makeDeb = ({ machine, tree, out }) => {
+const makeDeb = ({ machine, gzipLevel, tree, out }) => {
   const architecture = { x64: 'amd64', arm64: 'arm64' }[machine];
   mkdirSync(join(tree, 'DEBIAN'));
   writeFileSync(
     join(tree, 'DEBIAN', 'control'),
     `Package: plasmatop
-Version: ${version}
+Version: ${version}-${revision}
 Architecture: ${architecture}
 Maintainer: The plasmatop authors
 Section: admin
@@ -72,17 +77,17 @@ Description: ${summary}
 `,
   );
   const file = join(out, `plasmatop_${version}_${architecture}.deb`);
-  return run('dpkg-deb', ['--root-owner-group', '-Zgzip', '--build', tree, file]);
+  return run('dpkg-deb', ['--root-owner-group', '-Zgzip', `-z${gzipLevel}`, '--build', tree, file]);
 };
 
-const makeRpm = ({ machine, tree, out, work }) => {
+const makeRpm = ({ machine, gzipLevel, tree, out, work }) => {
   const architecture = { x64: 'x86_64', arm64: 'aarch64' }[machine];
   const spec = join(work, 'plasmatop.spec');
   writeFileSync(
     spec,
     `Name: plasmatop
 Version: ${version}
-Release: 1
+Release: ${revision}
 Summary: ${summary}
 License: MIT and others
 AutoReqProv: no
@@ -106,8 +111,8 @@ cp -R '${tree}/.' '%{buildroot}'
   const settings = {
     _topdir: join(work, 'rpm'),
     _rpmdir: out,
-    _rpmfilename: '%{NAME}-%{VERSION}-%{RELEASE}.%{ARCH}.rpm',
-    _binary_payload: 'w6.gzdio',
+    _rpmfilename: '%{NAME}-%{VERSION}-1.%{ARCH}.rpm',
+    _binary_payload: `w${gzipLevel}.gzdio`,
     // Stripping would remove the program from the executable.
     __os_install_post: '%{nil}',
     debug_package: '%{nil}',
@@ -122,9 +127,10 @@ const FORMATS = [
   { name: '.rpm', tool: 'rpmbuild', from: 'rpm', zshFolder: 'site-functions', make: makeRpm },
 ];
 
-/** Makes the packages of all `machines`, in each format for which this host has the tool. */
-export const makeLinuxPackages = (machines, licences, work, out) => {
+/** Makes the packages of all `machines`, in each of the `formats` for which this host has the tool. */
+export const makeLinuxPackages = ({ machines, formats, gzipLevel, licences, work, out }) => {
   for (const { name, tool, from, zshFolder, make } of FORMATS) {
+    if (!formats.includes(name)) continue;
     if (spawnSync(tool, ['--version']).error) {
       process.stderr.write(`No ${name}: it needs ${tool} (on Debian: apt-get install ${from})\n`);
       continue;
@@ -132,7 +138,7 @@ export const makeLinuxPackages = (machines, licences, work, out) => {
     for (const machine of machines) {
       const tree = join(work, `${machine}${name}`);
       layOut(tree, zshFolder, join(out, `plasmatop-linux-${machine}`), licences);
-      if (make({ machine, tree, work, out }) !== 0) fail(`${tool} failed`, 'Its error is above.');
+      if (make({ machine, gzipLevel, tree, work, out }) !== 0) fail(`${tool} failed`, 'Its error is above.');
     }
   }
 };

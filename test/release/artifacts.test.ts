@@ -14,6 +14,22 @@ describe('the release', () => {
     expect(stdout.match(/: OK$/gmu)).toHaveLength(9);
   });
 
+  it('the packages are upgrades of an earlier build of the same version', async ({ skip }) => {
+    skip(missingToolReason('rpm') !== undefined);
+    const deb = releasePath(`plasmatop_${version}_${packageArchitecture.deb}.deb`);
+    const rpm = releasePath(`plasmatop-${version}-1.${packageArchitecture.rpm}.rpm`);
+    const ofDeb = await execa('dpkg-deb', ['--field', deb, 'Version']);
+    const ofRpm = await execa('rpm', ['--query', '--queryformat', '%{VERSION}-%{RELEASE}', '--package', rpm]);
+    for (const earlier of [version, `${version}-1`, `${version}-1.20260101000000`]) {
+      await execa('dpkg', ['--compare-versions', ofDeb.stdout, 'gt', earlier]);
+      const order = await execa('rpm', [
+        '--eval',
+        `%{lua: print(rpm.vercmp('${ofRpm.stdout}', '${earlier}'))}`,
+      ]);
+      expect(order.stdout).toBe('1');
+    }
+  });
+
   it('the released .rpm passes the checks of rpm and installs a working executable', async ({ skip }) => {
     skip(missingToolReason('rpm') !== undefined);
     const file = releasePath(`plasmatop-${version}-1.${packageArchitecture.rpm}.rpm`);

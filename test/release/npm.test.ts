@@ -25,7 +25,12 @@ describe('the npm package', () => {
   it('the npm package is smaller than 2 MB, has no dependencies and includes the manual page', async () => {
     expect((await stat(tarball)).size).toBeLessThan(2_000_000);
     const text = await readFile(join(prefix, 'lib/node_modules/plasmatop/package.json'), 'utf8');
-    expect(text).not.toMatch(/dependencies|scripts/iu);
+    const manifest = JSON.parse(text);
+    // npm ignores `devDependencies` in a package, and runs no scripts of a packed file but these three.
+    expect(Object.keys(manifest).filter((field) => /dependencies/iu.test(field))).toEqual([
+      'devDependencies',
+    ]);
+    expect(Object.keys(manifest.scripts).filter((name) => /^(?:pre|post)?install$/u.test(name))).toEqual([]);
     expect(await readFile(join(prefix, 'share/man/man1/plasmatop.1'), 'utf8')).toContain('.TH PLASMATOP');
   });
 
