@@ -7,6 +7,8 @@ export default defineConfig({
   test: {
     root: fileURLToPath(new URL('../../', import.meta.url)),
     include: ['test/release/*.test.ts'],
+    // A process for each file would load the program's sources again each time.
+    isolate: false,
     globalSetup: ['test/helpers/build.ts', 'test/release/set-up.ts'],
     tags: [{ name: 'gate', description: 'runs in .ci/run; all others run in .ci/full' }],
     testTimeout: TEST_TIMEOUT_MS,
