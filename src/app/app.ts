@@ -16,6 +16,7 @@ import { isSshSilent } from '../diagnose/health/reachability.ts';
 import { unchangedNodeNames } from '../facts/fold-facts.ts';
 import { type CancelTimer, type Clock, localZone } from '../lib/clock.ts';
 import { debugNote } from '../lib/debug-channel.ts';
+import type { UnreadableFiles } from '../lib/unreadable-data.ts';
 import type { Action } from '../model/action.ts';
 import { actionName } from '../model/actions/action-name.ts';
 import type { Cluster } from '../model/cluster.ts';
@@ -53,6 +54,8 @@ export type AppOptions = {
   /** The load of this host is not measured, so poll intervals are never stretched. */
   readonly ignoresConsoleLoad?: boolean;
   readonly source: Mode['source'];
+  /** The stored files that could not be read. No action is proved safe without those that the safety checks need. */
+  readonly unreadable?: UnreadableFiles;
   /** Where the directory for the ControlMaster sockets is created. */
   readonly runtimeDir: string;
   /** Asks the operator for the password of sudo; absent when nobody can be asked. */
@@ -117,7 +120,7 @@ export const createApp = (options: AppOptions): App => {
     onMoment,
     promptPassword,
   } = options;
-  const { network = systemNetwork } = options;
+  const { network = systemNetwork, unreadable } = options;
   const password = createSudoPassword(promptPassword ?? (async () => undefined));
   let config = initialConfig;
   /** A valid configuration that is applied as soon as nothing blocks it. */
@@ -139,15 +142,17 @@ export const createApp = (options: AppOptions): App => {
   const store = createAppStore({
     topology: config.topology,
     inventory: config.inventory,
-    options: evaluationOptionsOf(config, localZone(clock.now())),
+    options: evaluationOptionsOf(config, localZone(clock.now()), unreadable),
     mode: modeOf(config, source, policy),
     nowMs: clock.now(),
     timeZone: localZone(clock.now()),
   });
   trace({ kind: 'configured', cluster: store.getState().cluster });
-  store.subscribe((state, before) =>
-    saveServiceHistory(config, state.cluster.services, before.cluster.services),
-  );
+  // A recording is outdated, and may be that of another cluster.
+  if (source !== 'past')
+    store.subscribe((state, before) =>
+      saveServiceHistory(config, state.cluster.services, before.cluster.services),
+    );
 
   // The state does not change before start(), so that whoever subscribes until then misses nothing.
   const measureLoad = options.ignoresConsoleLoad
@@ -249,7 +254,7 @@ export const createApp = (options: AppOptions): App => {
 
   const dispatchConfig = (): void => {
     const { topology, inventory } = config;
-    const options = evaluationOptionsOf(config, localZone(clock.now()));
+    const options = evaluationOptionsOf(config, localZone(clock.now()), unreadable);
     store.dispatch({
       kind: 'configured',
       topology,
@@ -259,6 +264,8 @@ export const createApp = (options: AppOptions): App => {
     });
     trace({ kind: 'configured', cluster: store.getState().cluster });
   };
+
+  const stopFollowingUnreadable = source === 'past' ? undefined : unreadable?.subscribe(dispatchConfig);
 
   const replaceSession = (previous: Config): void => {
     const keptNodes = unchangedNodeNames({ before: previous.inventory.nodes, now: config.inventory.nodes });
@@ -393,6 +400,7 @@ export const createApp = (options: AppOptions): App => {
       logs.close();
       stopTicking?.();
       unsubscribe();
+      stopFollowingUnreadable?.();
       const [unfinishedActions] = await Promise.all([session.stop(connections?.close), ...shutdowns]);
       return unfinishedActions;
     },

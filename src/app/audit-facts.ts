@@ -38,8 +38,11 @@ export const readAuditFacts = async (
     'maintenance' | 'ownStops' | 'failedAttempts' | 'failedReloads' | 'leftDrained' | 'drainsUnderWay'
   >,
 ): Promise<readonly Observation[]> => {
-  const { entries, problem } = await readAuditSince(config.audit.file, nowMs - MAX_MAINTENANCE_MS);
-  if (problem !== undefined) report(`maintenance may be missing: ${problem}`);
+  const { entries, problem, isReported } = await readAuditSince(
+    config.audit.file,
+    nowMs - MAX_MAINTENANCE_MS,
+  );
+  if (problem !== undefined && !isReported) report(`maintenance may be missing: ${problem}`);
   const attempts = Map.groupBy(failedAttemptsIn(entries, config, nowMs), ({ target }) => target.node);
   const isRunning = (entry: AuditEntry): boolean => isUnderWay(entry, thisProcess().host, nowMs);
   const operator = personOf(currentOperator(process.env));

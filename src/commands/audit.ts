@@ -1,18 +1,16 @@
 /** `plasmatop audit`: prints the actions that were run from here, who ran them, and how they ended. */
 
 import { resolve } from 'node:path';
-import { matchesAuditFilter, type ParsedAudit } from '../act/audit/read.ts';
+import { matchesAuditFilter } from '../act/audit/read.ts';
 import { type AuditEntry, displayedVerbOf } from '../act/audit/records.ts';
 import { readFullAudit } from '../act/audit-file/read.ts';
 import { utcOffsetMinutes } from '../lib/clock.ts';
-import { codeOf } from '../lib/error-code.ts';
 import { ACTION_OUTCOMES, ALL_VERBS } from '../model/actions/verbs.ts';
 import { pick } from '../model/collections.ts';
 import { alignColumns } from '../model/text/columns.ts';
 import { formatDateTime, formatTook } from '../model/text/durations.ts';
-import { plural } from '../model/text/phrases.ts';
 import { sanitiseLine } from '../model/text/sanitise.ts';
-import { type CommandContext, defineCommand, exitCode, refusal } from './command.ts';
+import { type CommandContext, defineCommand, exitCode } from './command.ts';
 import {
   choice,
   file,
@@ -87,26 +85,15 @@ export const auditJson = (entry: AuditEntry): string => {
   });
 };
 
-/** Reads the whole audit log. A missing file counts as empty; any other error throws a `Refusal`. */
-export const readEntries = async (path: string, { stderr }: CommandContext): Promise<ParsedAudit> => {
-  try {
-    return await readFullAudit(path);
-  } catch (error) {
-    if (codeOf(error) !== 'ENOENT') {
-      throw refusal(error instanceof Error ? error.message : String(error), '', exitCode.noInput);
-    }
-    stderr.write(`plasmatop: no actions yet: ${path} does not exist\n`);
-    return { entries: [], invalidLineCount: 0 };
-  }
-};
-
-export const warnSkipped = (invalidCount: number, { stderr }: CommandContext): void => {
-  const [is, was] = invalidCount === 1 ? ['is', 'was'] : ['are', 'were'];
-  if (invalidCount > 0)
-    stderr.write(
-      `plasmatop: ${plural(invalidCount, 'line')} of the audit log ${is} not valid and ${was} skipped\n`,
-    );
-};
+/** Reads the whole audit log. A missing file counts as empty. */
+export const readEntries = (path: string, { stderr }: CommandContext): Promise<readonly AuditEntry[]> =>
+  readFullAudit(path).then(
+    ({ entries }) => entries,
+    () => {
+      stderr.write(`plasmatop: no actions yet: ${path} does not exist\n`);
+      return [];
+    },
+  );
 
 export const command = defineCommand({
   flags: {
@@ -133,14 +120,14 @@ export const command = defineCommand({
   ],
   exits: [
     ['0', 'printed, even if nothing matched'],
-    ['66', 'the file cannot be read'],
+    ['66', 'the file, or a part of it, cannot be read'],
   ],
   takesFleet: true,
   run: async (context) => {
     const { stdout, clock, cwd, flags } = context;
     // A named file needs no configuration.
     const path = flags.file ?? readConfig(context).audit.file;
-    const { entries, invalidLineCount } = await readEntries(resolve(cwd, path), context);
+    const entries = await readEntries(resolve(cwd, path), context);
     const filter = { ...flags, sinceMs: flags.since?.(clock.now()) };
     // Without --lines, the slice begins at 0 and keeps all entries.
     const selectedEntries = entries
@@ -148,7 +135,6 @@ export const command = defineCommand({
       .slice(-(flags.lines ?? 0));
     const lines = flags.json ? selectedEntries.map(auditJson) : auditLines(selectedEntries, utcOffsetMinutes);
     for (const line of lines) stdout.write(`${line}\n`);
-    warnSkipped(invalidLineCount, context);
     return exitCode.ok;
   },
 });

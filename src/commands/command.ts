@@ -7,6 +7,7 @@ import { sanitiseLine } from '../model/text/sanitise.ts';
 import { remoteCommand } from '../model/text/shell-quote.ts';
 import type { Network } from '../observe/network.ts';
 import type { Flags, FlagValues, globalFlags, Row, SharedFlags, ValueType } from './command-line/flags.ts';
+import type { UnreadableData } from './unreadable-data.ts';
 
 /** `CommandFlags`: the flags of the command. `Argument`: the type of its arguments. */
 export type CommandContext<
@@ -17,6 +18,8 @@ export type CommandContext<
   readonly args: readonly Argument[];
   /** Copied from the command's definition. */
   readonly takesFleet?: true;
+  /** The stored data that this command has failed to read. They are printed when it ends, and make it fail. */
+  readonly unreadable: UnreadableData;
   readonly stdin: NodeJS.ReadStream;
   readonly stdout: NodeJS.WriteStream;
   readonly stderr: NodeJS.WriteStream;
@@ -64,6 +67,7 @@ export const exitCode = {
   /** The plan of the action was refused, and nothing ran. */
   refused: 2,
   usage: 64,
+  /** A file cannot be read. A command that succeeds without some of its stored data ends with this code, too. */
   noInput: 66,
   /** `metrics` cannot listen on its address, or `discover` can read no node. */
   unavailable: 69,

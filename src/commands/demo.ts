@@ -1,6 +1,6 @@
 /** `plasmatop demo`: starts a simulated cluster behind real servers on loopback, and the console on it. */
 import { copyFile, readFile } from 'node:fs/promises';
-import { dirname, join, resolve } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import { builtinTopology } from '../config/topology/builtin.ts';
 import { MAX_NODES, scenarioNamed, scenarios } from '../demo/sim/scenarios.ts';
 import type { Demo } from '../demo/start.ts';
@@ -91,15 +91,14 @@ const serveHeadless = async (cluster: Demo, { stdout, stopped }: Context): Promi
 };
 
 const openConsole = async (cluster: Demo, context: Context): Promise<number> => {
-  const consoleContext = withConsoleFlags(context, cluster.configFile);
+  // The demo's state goes into its temporary directory, so that it is removed with it and never meets the operator's.
+  const env = { ...context.env, XDG_STATE_HOME: dirname(cluster.configFile) };
+  const consoleContext = withConsoleFlags({ ...context, env }, cluster.configFile);
   const config = readConfig(consoleContext);
   const { runConsole } = await import('./console/console.ts');
   const { loadDemoTrends } = await import('../demo/initial-trends.ts');
-  // The recordings go into the demo's temporary directory, so that they are removed with it.
-  const record = { ...config.record, directory: join(dirname(cluster.configFile), 'recordings') };
   const demoConfig = {
     ...config,
-    record,
     hint: cluster.world.scenario.hint,
     scenarios: playableScenarios(context),
   };

@@ -67,15 +67,17 @@ export const ignoresConsoleLoad = (env: CommandContext['env']): boolean =>
  */
 export const withApp = async <Result>(
   options: Pick<AppOptions, 'config' | 'promptPassword' | 'takeConnections' | 'onObserved' | 'onMoment'>,
-  { clock, random, network, env }: CommandContext,
+  { clock, random, network, env, unreadable }: CommandContext,
   work: (app: App) => Promise<Result>,
 ): Promise<Result> => {
   const { createApp } = await import('../app/app.ts');
-  const runtime = { clock, random, network, ignoresConsoleLoad: ignoresConsoleLoad(env) };
+  const runtime = { clock, random, network, unreadable, ignoresConsoleLoad: ignoresConsoleLoad(env) };
   const app = createApp({ ...options, ...runtime, source: 'live', runtimeDir: tmpdir() });
+  const stopPrinting = unreadable.printAtOnce();
   try {
     return await work(app);
   } finally {
+    stopPrinting();
     await app.stop();
   }
 };

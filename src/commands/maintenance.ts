@@ -21,7 +21,7 @@ import {
   maintenanceText,
 } from '../model/maintenance-windows.ts';
 import { formatAge } from '../model/text/durations.ts';
-import { readEntries, warnSkipped } from './audit.ts';
+import { readEntries } from './audit.ts';
 import { type CommandContext, defineCommand, exitCode, refusal } from './command.ts';
 import { choice, duration, jsonLines, nodes, text } from './command-line/flags.ts';
 import { openConnections } from './live.ts';
@@ -50,8 +50,7 @@ const pollCluster = async (config: Config, context: Context): Promise<Cluster> =
 const LISTED_MS = 86_400_000;
 
 const readWindows = async (config: Config, context: Context): Promise<readonly Maintenance[]> => {
-  const { entries, invalidLineCount } = await readEntries(config.audit.file, context);
-  warnSkipped(invalidLineCount, context);
+  const entries = await readEntries(config.audit.file, context);
   return maintenanceIn(entries, config).filter(({ untilMs }) => context.clock.now() - untilMs < LISTED_MS);
 };
 

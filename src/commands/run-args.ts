@@ -5,12 +5,13 @@ import { collectFailedWrites } from '../lib/full-disk.ts';
 import { withClusterFlags } from '../model/text/shell-quote.ts';
 import { type Command, type CommandContext, clusterFlagsOf, exitCode, Refusal } from './command.ts';
 import { type Invocation, parseCommandLine } from './command-line/parse.ts';
+import { watchUnreadableData } from './unreadable-data.ts';
 
 /** The parts of the process that the command line may use. */
 export type ProcessAccess = Pick<CommandContext, 'env' | 'cwd' | 'home' | 'stdout' | 'stderr'> & {
   readonly version: string;
   /** Called when a command starts, but not for help, the version or wrong usage. */
-  readonly begin: (command: Command) => Omit<CommandContext, 'flags' | 'args'>;
+  readonly begin: (command: Command) => Omit<CommandContext, 'flags' | 'args' | 'unreadable'>;
 };
 
 /** Returns the exit code of `run`, or prints its `Refusal`. `flags` are added to the commands that it suggests. */
@@ -33,7 +34,8 @@ const runCommand = async (
   access: ProcessAccess,
 ): Promise<number> => {
   const { takesFleet } = command;
-  const context = { ...access.begin(command), flags, args, takesFleet } as CommandContext;
+  using unreadable = watchUnreadableData(access.stderr);
+  const context = { ...access.begin(command), flags, args, takesFleet, unreadable } as CommandContext;
   const file = context.flags['debug-log'];
   const run = async (): Promise<number> => {
     using failedWrites = collectFailedWrites();
@@ -43,12 +45,14 @@ const runCommand = async (
       access.stderr.write(
         `plasmatop: this host's disk is full, so files in ${failure.folder} were not saved\n`,
       );
-    return code;
+    unreadable.print();
+    // Any other code, such as the verdict of `status`, says more.
+    return code === exitCode.ok && unreadable.list().length > 0 ? exitCode.noInput : code;
   };
-  if (file === undefined) return run();
+  if (file === undefined) return await run();
   const { withDebugLog } = await import('./debug-log.ts');
   const log = { file: resolve(context.cwd, file), now: () => context.clock.now() };
-  return withDebugLog(log, { command: name, version: access.version }, run);
+  return await withDebugLog(log, { command: name, version: access.version }, run);
 };
 
 const dispatch = async (args: readonly string[], access: ProcessAccess): Promise<number> => {

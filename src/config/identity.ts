@@ -4,13 +4,14 @@
  */
 import { createHash } from 'node:crypto';
 import { readdirSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import * as z from 'zod';
 import { tryRead } from '../lib/try-read.ts';
+import { reportUnreadable } from '../lib/unreadable-data.ts';
 import { type ClusterNode, type Inventory, THIS_HOST } from '../model/inventory.ts';
 import { type Environment, statePath } from './paths.ts';
-import { ONLY_SELF_AND_ROOT, readSafeText, saveState } from './safe-file.ts';
 import { type RouteSettings, sshRoutes } from './ssh-route.ts';
+import { jsonFormat, openStateFile, peekStateFile, type StateContent } from './state-file.ts';
 import type { Config } from './types.ts';
 
 /** The file `ID.nodes` in the recordings folder lists a cluster's node ids, and `name:NAME` if it has a set name. */
@@ -21,12 +22,16 @@ const nameEntriesIn = (ids: Iterable<string>): readonly string[] =>
 const hashOf = (value: unknown): string =>
   createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, 16);
 
-const readStoredIds = (file: string): ReadonlySet<string> => {
-  const content = readSafeText(file, ONLY_SELF_AND_ROOT);
-  const parsed = tryRead(() =>
-    'text' in content ? z.array(z.string()).parse(JSON.parse(content.text)) : [],
-  );
-  return new Set(parsed.ok ? parsed.value : []);
+const FORMAT = jsonFormat('identity', z.array(z.string()));
+
+type StoredCluster = StateContent<readonly string[]> & { readonly path: string };
+
+const storedClustersIn = (directory: string): readonly StoredCluster[] => {
+  const fileNames = tryRead(() => readdirSync(directory).filter((name) => name.endsWith(NODES_SUFFIX)));
+  return (fileNames.ok ? fileNames.value.toSorted() : []).map((name) => {
+    const path = join(directory, name);
+    return { path, ...peekStateFile(path, FORMAT) };
+  });
 };
 
 /**
@@ -38,9 +43,10 @@ const findStoredClusterId = (
   nameEntries: readonly string[],
   directory: string,
 ) => {
-  const fileNames = tryRead(() => readdirSync(directory).filter((name) => name.endsWith(NODES_SUFFIX)));
-  const candidates = (fileNames.ok ? fileNames.value.toSorted() : []).flatMap((name) => {
-    const storedIds = readStoredIds(join(directory, name));
+  const storedClusters = storedClustersIn(directory);
+  const candidates = storedClusters.flatMap(({ path, value }) => {
+    if (value === undefined) return [];
+    const storedIds = new Set(value);
     const hasOtherName = new Set([...nameEntries, ...nameEntriesIn(storedIds)]).size > 1;
     if (hasOtherName) return [];
     const storedNodeIds = storedIds.difference(new Set(nameEntriesIn(storedIds)));
@@ -48,8 +54,11 @@ const findStoredClusterId = (
     // A cluster that grows from one node to two, or shrinks to one, shares only half, but is still the same.
     const isSecondNode = sharedCount === 1 && storedNodeIds.size + nodeIds.size === 3;
     if (2 * sharedCount <= Math.max(storedNodeIds.size, nodeIds.size) && !isSecondNode) return [];
-    return [{ id: basename(name, NODES_SUFFIX), likeness: sharedCount / storedNodeIds.union(nodeIds).size }];
+    return [{ id: basename(path, NODES_SUFFIX), likeness: sharedCount / storedNodeIds.union(nodeIds).size }];
   });
+  // A file that cannot be read may be that of this cluster, unless another one is.
+  if (candidates.length === 0)
+    for (const { path, fault } of storedClusters) if (fault) reportUnreadable('identity', path, fault);
   return candidates.toSorted((a, b) => b.likeness - a.likeness)[0]?.id;
 };
 
@@ -81,12 +90,14 @@ export const withIdentity = (
 
 /** Saves the cluster's node ids, so that its id survives a change of nodes. Call it when storing data under that id. */
 export const saveClusterIdentity = ({ record: { directory, nodeIds } }: Pick<Config, 'record'>): void => {
-  const file = `${directory}${NODES_SUFFIX}`;
-  const storedIds = readStoredIds(file);
+  const { value, save } = openStateFile(`${directory}${NODES_SUFFIX}`, FORMAT);
+  // A new id would win over the real one in a file that cannot be read, and later runs would no longer notice that.
+  if (value === undefined && storedClustersIn(dirname(directory)).some(({ fault }) => fault)) return;
+  const storedIds = new Set(value);
   // A run without a configuration file keeps the stored name, or a cluster of another name could take over the id.
   const newIds = new Set([
     ...nodeIds,
     ...(nameEntriesIn(nodeIds).length > 0 ? [] : nameEntriesIn(storedIds)),
   ]);
-  if (storedIds.symmetricDifference(newIds).size > 0) saveState(file, [...newIds]);
+  if (storedIds.symmetricDifference(newIds).size > 0) save([...newIds]);
 };

@@ -8,6 +8,9 @@ const MAX_KIB = 256;
 /** For an ssh_config: some tools write a host for each machine of a large company into one file. */
 export const SSH_CONFIG_MAX_KIB = 16 * 1024;
 
+export const NO_SUCH_FILE = 'no such file';
+export const NOT_TEXT = 'it is not a text file';
+
 /** `reason`: "no such file", "permission denied". */
 export type FileReadFailure = { readonly reason: string };
 
@@ -19,7 +22,7 @@ const failureFromStats = (stats: Stats, maxKib: number): FileReadFailure | undef
 };
 
 const failureFromError = (error: unknown): FileReadFailure => {
-  if (['ENOENT', 'ENOTDIR'].includes(codeOf(error))) return { reason: 'no such file' };
+  if (['ENOENT', 'ENOTDIR'].includes(codeOf(error))) return { reason: NO_SUCH_FILE };
   if (['EACCES', 'EPERM'].includes(codeOf(error))) return { reason: 'permission denied' };
   return { reason: error instanceof Error ? error.message : 'it cannot be read' };
 };
@@ -47,7 +50,7 @@ export const readText = (
     const openedFileFailure = failureFromStats(stats, maxKib);
     if (openedFileFailure !== undefined) return openedFileFailure;
     const text = readFileSync(handle, 'utf8');
-    return text.includes('\0') ? { reason: 'it is not a text file' } : { text, stats };
+    return text.includes('\0') ? { reason: NOT_TEXT } : { text, stats };
   } catch (error) {
     return failureFromError(error);
   } finally {

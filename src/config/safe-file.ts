@@ -1,21 +1,10 @@
 /**
  * Reads a file only if no other account can change or replace it. Every folder and symbolic link in its path is checked
- * too, so the path is also safe to pass to ssh. Also writes the files of the state folder.
+ * too, so the path is also safe to pass to ssh.
  */
 
-import { randomUUID } from 'node:crypto';
-import {
-  lstatSync,
-  mkdirSync,
-  readlinkSync,
-  renameSync,
-  rmSync,
-  type Stats,
-  statSync,
-  writeFileSync,
-} from 'node:fs';
-import { basename, dirname, isAbsolute, join } from 'node:path';
-import { reportWrite } from '../lib/full-disk.ts';
+import { lstatSync, readlinkSync, type Stats, statSync } from 'node:fs';
+import { dirname, isAbsolute, join } from 'node:path';
 import { checkReadable, type FileReadFailure, readText } from './read-text.ts';
 import type { Report } from './topology/parse-yaml.ts';
 
@@ -222,22 +211,4 @@ export const createSafeFileReader = (
       return path;
     },
   };
-};
-
-/** Atomically replaces a JSON file in the state folder, because another console may be reading it. Never throws. */
-export const saveState = (file: string, value: object): void => {
-  const temporaryFile = `${file}.${randomUUID()}`;
-  try {
-    mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
-    try {
-      writeFileSync(temporaryFile, JSON.stringify(value), { mode: 0o600, flag: 'wx' });
-      renameSync(temporaryFile, file);
-    } finally {
-      rmSync(temporaryFile, { force: true });
-    }
-    reportWrite(dirname(file), basename(file));
-  } catch (error) {
-    // A full or read-only home directory must not end the console.
-    reportWrite(dirname(file), basename(file), error);
-  }
 };

@@ -15,7 +15,6 @@ import { tryRead } from '../lib/try-read.ts';
 import { pick } from '../model/collections.ts';
 import { DOCKER_UNITS } from '../model/containers.ts';
 import { type InstanceId, instanceId, type NodeName } from '../model/inventory.ts';
-import { isJsonObject } from '../model/json.ts';
 import { isUserUnit } from '../model/topology/service-units.ts';
 import { type NodeShell, shellOn } from '../observe/collect/shell.ts';
 import { type KnownConfigurations, knownConfigurations } from '../observe/servers/read-configuration.ts';
@@ -107,14 +106,13 @@ const expectedInstances = (config: Config): ReadonlySet<InstanceId> =>
 const writeSaved = (config: Config, environment: Environment, saved: Saved): void => {
   const data = serialize(saved).toString('base64');
   const store = openDiscoveryStore(environment, config.inventory.id);
-  store.save({ ...store.content, lastResult: { seal: sealOf(data, config), data } });
+  store.save({ ...store.value, lastResult: { seal: sealOf(data, config), data } });
 };
 
 /** A matching seal shows that this version has written the data, which therefore needs no validation. */
 const readSaved = (config: Config, environment: Environment): Saved | undefined => {
-  const { lastResult } = openDiscoveryStore(environment, config.inventory.id).content;
-  const { seal, data } = isJsonObject(lastResult) ? lastResult : {};
-  if (typeof data !== 'string' || seal !== sealOf(data, config)) return undefined;
+  const { seal, data } = openDiscoveryStore(environment, config.inventory.id).value?.lastResult ?? {};
+  if (data === undefined || seal !== sealOf(data, config)) return undefined;
   const saved = tryRead((): Saved => deserialize(Buffer.from(data, 'base64')));
   return saved.ok ? saved.value : undefined;
 };

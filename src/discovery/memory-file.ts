@@ -2,10 +2,11 @@
 
 import type { Environment } from '../config/paths.ts';
 import { tryRead } from '../lib/try-read.ts';
+import { reportUnreadable } from '../lib/unreadable-data.ts';
 import type { DiscoveryResult } from './discovery-result.ts';
-import { memorySchema, withMemory } from './memory.ts';
+import { withMemory } from './memory.ts';
 import { isBooting } from './settling.ts';
-import { openDiscoveryStore } from './store.ts';
+import { discoveryStorePath, openDiscoveryStore } from './store.ts';
 import { hasUnprobedServices, toDiscoveredTopology } from './to-topology.ts';
 
 /**
@@ -19,17 +20,20 @@ export const syncDiscoveryMemory = (
   clusterId = '',
 ): DiscoveryResult => {
   const store = openDiscoveryStore(environment, clusterId);
-  const { lastResult, ...stored } = store.content;
+  const { value: content = {} } = store;
+  const savedMemory = 'version' in content ? content : undefined;
   const attempt = tryRead(() => {
-    const savedMemory = memorySchema.safeParse(stored).data;
     const merged = withMemory(discovery, savedMemory, nowMs);
     // This call throws if the memory makes no valid topology.
     if (savedMemory !== undefined) toDiscoveredTopology(merged.found);
     return merged;
   });
   const { found, memory } = attempt.ok ? attempt.value : withMemory(discovery, undefined, nowMs);
+  // The memory is to blame only if the result is valid without it.
+  if (!attempt.ok && tryRead(() => toDiscoveredTopology(found)).ok)
+    reportUnreadable('services', discoveryStorePath(environment, clusterId), { kind: 'damaged' });
   const isComplete = !hasUnprobedServices(discovery) && !discovery.nodes.some(isBooting);
-  if (isComplete && memory.services.length > 0) store.save(memory);
-  else if (lastResult !== undefined) store.save(stored);
+  if (attempt.ok && isComplete && memory.services.length > 0) store.save(memory);
+  else if (content.lastResult !== undefined) store.save({ ...content, lastResult: undefined });
   return found;
 };

@@ -13,9 +13,8 @@
 import { hash } from 'node:crypto';
 import { inspect } from 'node:util';
 import * as z from 'zod';
-import { ONLY_SELF_AND_ROOT, readSafeText, saveState } from '../config/safe-file.ts';
+import { jsonFormat, openStateFile } from '../config/state-file.ts';
 import { knownSoftware } from '../config/topology/known-software.ts';
-import { tryRead } from '../lib/try-read.ts';
 import { isFailureStatus, NONEXISTENT_PATH } from '../logs/console-requests.ts';
 import type { CheckTarget } from '../model/inventory.ts';
 import { isJsonObject } from '../model/json.ts';
@@ -27,8 +26,10 @@ import type { FoundUnit } from './found-unit.ts';
 type Probe = Prober['probe'];
 const resultSchema = z.custom<ProbeResult>((value) => isJsonObject(value) && isJsonObject(value.phases));
 /** `firstMs`: when the request was first rejected. `untilMs`: when it may be sent again. */
-const fileSchema = z.map(z.string(), z.object({ result: resultSchema, firstMs: z.int(), untilMs: z.int() }));
-const MAX_FILE_KIB = 16 * 1024;
+const rejectionSchema = z.object({ result: resultSchema, firstMs: z.int(), untilMs: z.int() });
+export const REJECTIONS_FORMAT = jsonFormat('rejections', z.array(z.tuple([z.string(), rejectionSchema])), {
+  maxKib: 16 * 1024,
+});
 
 /** A service may change without a restart. So a request is repeated after a pause, which grows with each rejection. */
 const PAUSE = { minMs: 15 * 60_000, factor: 4, maxMs: 86_400_000 };
@@ -122,15 +123,20 @@ const ignoresHttp = async (probe: Probe, target: CheckTarget, first: ProbeResult
   return !second.ok && second.failure.kind === 'protocol';
 };
 
+/** Empties the file, so that every request is sent again. */
+export const forgetRejections = (file: string): void => {
+  const { value, save } = openStateFile(file, REJECTIONS_FORMAT);
+  if (value !== undefined) save([]);
+};
+
 /**
  * Returns a `probe` for a port of `unit`, which gives the remembered result instead of repeating a rejected request. A
  * restart of the unit or a change of `settings` makes it a new request, unless the port has answered in another
- * protocol. An invalid `file` counts as empty.
+ * protocol.
  */
 export const skipRejected = (probe: Probe, file: string, now: () => number, settings: () => unknown) => {
-  const content = readSafeText(file, ONLY_SELF_AND_ROOT, MAX_FILE_KIB);
-  const saved = tryRead(() => fileSchema.parse(new Map('text' in content ? JSON.parse(content.text) : [])));
-  const rejections: z.infer<typeof fileSchema> = saved.ok ? saved.value : new Map();
+  const { value: saved, save } = openStateFile(file, REJECTIONS_FORMAT);
+  const rejections = new Map(saved);
   const keyOf = (target: CheckTarget, unit: FoundUnit | undefined): string => {
     const request = [target, unit?.unit, unit?.readyUs, settings()];
     return hash('sha256', inspect(request, { depth: null, maxStringLength: null }));
@@ -155,7 +161,7 @@ export const skipRejected = (probe: Probe, file: string, now: () => number, sett
     rejections.set(key, { result, firstMs, untilMs: now() + pauseMs });
     for (const [oldKey, { untilMs }] of rejections)
       if (now() - untilMs > PAUSE.maxMs) rejections.delete(oldKey);
-    saveState(file, [...rejections]);
+    save([...rejections]);
   };
 
   const send = async (target: CheckTarget, signal: AbortSignal, unit?: FoundUnit): Promise<ProbeResult> => {

@@ -185,6 +185,8 @@ export const evaluationOptionsSchema = scheduleSchema.extend({
   clusterFlags: z.string().optional(),
   /** The observations of earlier processes, from which the first evaluation of each service continues. */
   history: z.array(serviceHistorySchema).optional(),
+  /** The names of the stored data that the safety checks need, and that could not be read: "the audit log". */
+  unreadable: z.array(z.string()).optional(),
   /** Absent while this process keeps up with its polls. */
   lag: lagSchema.optional(),
 });

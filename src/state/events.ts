@@ -42,6 +42,7 @@ type LoadedField =
   | 'journals'
   | 'earlierIncident'
   | 'fullDisk'
+  | 'unreadableData'
   | 'earlierActions'
   | 'manualActions'
   | 'interrupted'

@@ -335,6 +335,8 @@ export type AppState = DisplayedData & {
   readonly earlierIncident: EndedIncident | undefined;
   /** The note for the operator while a folder with the console's own files is full. */
   readonly fullDisk?: string | undefined;
+  /** A sentence for each kind of stored data that cannot be read. */
+  readonly unreadableData?: readonly string[] | undefined;
   /** In the past: what changed soon after the shown moment, newest first. */
   readonly laterEvents: readonly ClusterEvent[];
   /** The operators' actions in that time, oldest first. */

@@ -13,7 +13,7 @@ import { codeOf, reasonIn } from '../../lib/error-code.ts';
 import { processStart } from '../../lib/process-alive.ts';
 import type { Inventory } from '../../model/inventory.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
-import { type AuditRecord, identityIn, type Operator, type Writer } from '../audit/records.ts';
+import { AUDIT_VERSION, type AuditRecord, identityIn, type Operator, type Writer } from '../audit/records.ts';
 import { type AuditLocation, appendLine, checkAppendable, UnsafeLocation } from './append.ts';
 import { withLock } from './lock.ts';
 import { lockPathOf, type Rotation } from './rotate.ts';
@@ -89,12 +89,9 @@ const sanitiseDeep = (value: unknown): unknown => {
   return value;
 };
 
-/** The version of the record format, which is written as the field `v`. */
-const VERSION = 1;
-
 /** Formats a record as one JSON line, with control characters removed from its texts. */
 export const auditLine = (record: AuditRecord, user: Operator, { host, pid, start }: Writer): string =>
-  `${JSON.stringify(sanitiseDeep({ v: VERSION, ...record, user, host, pid, pidStart: start }))}\n`;
+  `${JSON.stringify(sanitiseDeep({ v: AUDIT_VERSION, ...record, user, host, pid, pidStart: start }))}\n`;
 
 const quoteIfNeeded = (text: string): string => (/^[\w@.:/-]+$/u.test(text) ? text : JSON.stringify(text));
 

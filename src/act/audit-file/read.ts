@@ -1,9 +1,10 @@
-/** Reads audit records from the audit file and its rotated predecessors. */
+/** Reads audit records from the audit file and its rotated predecessors, and reports what cannot be read. */
 import { open, readdir, stat } from 'node:fs/promises';
 import { basename, dirname, extname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { gunzip } from 'node:zlib';
-import { codeOf } from '../../lib/error-code.ts';
+import { codeOf, reasonIn } from '../../lib/error-code.ts';
+import { isOutOfReach, reportUnreadable } from '../../lib/unreadable-data.ts';
 import { type ParsedAudit, readAudit } from '../audit/read.ts';
 
 const decompress = promisify(gunzip);
@@ -65,30 +66,68 @@ const readIfUnmoved = async ({ path, ino }: Pick<AuditFile, 'path' | 'ino'>): Pr
   }
 };
 
-/**
- * Returns the lines of all files, oldest file first. The first record decides the order, because the numbering of the
- * files depends on who rotated them.
- */
-const linesInOrder = (contents: readonly string[]): readonly string[] =>
-  contents
-    .map((text) => ({ text, first: /"ts":"([^"]*)"/u.exec(text)?.[1] ?? '' }))
-    .toSorted((one, other) => one.first.localeCompare(other.first, 'en'))
-    .flatMap(({ text }) => text.split('\n'));
+const reportFailedRead = (path: string, error: unknown): void =>
+  reportUnreadable(
+    'audit',
+    path,
+    codeOf(error).startsWith('Z_') ? { kind: 'damaged' } : { kind: 'inaccessible', reason: reasonIn(error) },
+  );
 
-/** Reads all audit files. Throws file system errors: ENOENT when there is no audit. */
+type FileLines = { readonly path: string; readonly lines: readonly string[] };
+
+/** Returns the number of a line in a file, of which only the end may have been read. */
+const lineNumberIn = async (path: string, line: string): Promise<number | undefined> => {
+  const text = await stat(path)
+    .then(({ ino }) => readIfUnmoved({ path, ino }))
+    .catch(() => undefined);
+  const index = text?.split('\n').indexOf(line) ?? -1;
+  return index < 0 ? undefined : index + 1;
+};
+
+/** Parses the lines of these files, which come oldest first, and reports the first line that cannot be read. */
+const parseFiles = async (files: readonly FileLines[]): Promise<ParsedAudit> => {
+  const audit = readAudit(files.flatMap(({ lines }) => lines));
+  if (audit.unreadableLine === undefined) return audit;
+  const { text, kind } = audit.unreadableLine;
+  const { path = '' } = files.find(({ lines }) => lines.includes(text)) ?? {};
+  reportUnreadable(
+    'audit',
+    path,
+    kind === 'newer' ? { kind } : { kind, line: await lineNumberIn(path, text) },
+  );
+  return audit;
+};
+
+type FileText = { readonly path: string; readonly text: string };
+
+/** Puts the oldest file first. The first record decides, because the numbering depends on who rotated the files. */
+const inOrder = (files: readonly FileText[]): readonly FileLines[] =>
+  files
+    .map((file) => ({ ...file, first: /"ts":"([^"]*)"/u.exec(file.text)?.[1] ?? '' }))
+    .toSorted((one, other) => one.first.localeCompare(other.first, 'en'))
+    .map(({ path, text }) => ({ path, lines: text.split('\n') }));
+
+/** Reads all audit files that can be read. Rejects only when there is no audit, with ENOENT. */
 export const readFullAudit = async (file: string): Promise<ParsedAudit> => {
-  const contents = new Map<number, string>();
+  const contents = new Map<number, FileText>();
   for (let tries = 0; tries < MAX_ATTEMPTS; tries += 1) {
     const unreadFiles = (await listAuditFiles(file)).filter(({ ino }) => !contents.has(ino));
     if (unreadFiles.length === 0) break;
-    for (const auditFile of unreadFiles) {
-      const text = await readIfUnmoved(auditFile);
-      if (text !== undefined) contents.set(auditFile.ino, text);
+    for (const { path, ino } of unreadFiles) {
+      const text = await readIfUnmoved({ path, ino }).catch((error: unknown) => {
+        reportFailedRead(path, error);
+        return '';
+      });
+      if (text !== undefined) contents.set(ino, { path, text });
     }
   }
-  // Throws the error that explains why nothing could be read.
-  if (contents.size === 0) await stat(file);
-  return readAudit(linesInOrder([...contents.values()]));
+  if (contents.size === 0) {
+    await stat(file).catch((error: unknown) => {
+      if (codeOf(error) === 'ENOENT') throw error;
+      reportFailedRead(file, error);
+    });
+  }
+  return parseFiles(inOrder([...contents.values()]));
 };
 
 const RECENT_BYTES = 1024 ** 2;
@@ -122,36 +161,41 @@ const readTail = async (path: string, bytes: number): Promise<string> => {
 
 /**
  * Reads the records since `sinceMs`, `maxBytes` at most. Never rejects: `problem` explains why records may be missing.
- * A missing file is not a problem.
+ * A missing file is not a problem. `isReported`: the operator is already told about the problem.
  */
 export const readAuditSince = async (
   file: string,
   sinceMs: number,
   maxBytes = DEFAULT_MAX_BYTES,
-): Promise<ParsedAudit & { readonly problem?: string }> => {
+): Promise<ParsedAudit & { readonly problem?: string; readonly isReported?: true }> => {
   // Rotation keeps a file's modification time, which is the time of its last record.
   const rotatedFiles = (await listAuditFiles(file))
     .filter(({ path, mtimeMs }) => path !== file && mtimeMs >= sinceMs)
     .toSorted((one, other) => other.mtimeMs - one.mtimeMs);
-  const linesByFile: string[][] = [];
+  const files: FileLines[] = [];
   let remainingBytes = maxBytes;
   let problem: string | undefined;
+  let isReported: true | undefined;
   const isOld = (line: string): boolean => Date.parse(/"ts":"([^"]*)"/u.exec(line)?.[1] ?? '') < sinceMs;
   for (const path of [file, ...rotatedFiles.map((one) => one.path)]) {
-    const text = await readTail(path, remainingBytes).catch(({ code }: NodeJS.ErrnoException) => {
-      if (code !== 'ENOENT' && code !== 'ENOTDIR') problem = `${path} cannot be read (${code})`;
+    const text = await readTail(path, remainingBytes).catch((error: unknown) => {
+      if (['ENOENT', 'ENOTDIR'].includes(codeOf(error))) return '';
+      problem = `${path} cannot be read (${codeOf(error)})`;
+      if (isOutOfReach(path)) return '';
+      reportFailedRead(path, error);
+      isReported = true;
       return '';
     });
     const lines = text.split('\n');
     const recentLines = lines.filter((line) => !isOld(line));
-    linesByFile.unshift(recentLines);
+    files.unshift({ path, lines: recentLines });
     remainingBytes -= Buffer.byteLength(text);
     if (recentLines.length < lines.length) break;
     // A tail lacks its first line, so `remainingBytes` never quite reaches 0. A small rest counts as used up.
     if (remainingBytes < maxBytes / 32)
-      return { ...readAudit(linesByFile.flat()), problem: 'the audit is too long' };
+      return { ...(await parseFiles(files)), problem: 'the audit is too long' };
   }
-  return { ...readAudit(linesByFile.flat()), problem };
+  return { ...(await parseFiles(files)), problem, isReported };
 };
 
 /** Reads the newest records, 1 MiB at most. Never rejects. */

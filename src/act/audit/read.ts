@@ -6,7 +6,7 @@ import type { NodeName } from '../../model/inventory.ts';
 import { isJsonObject, parseJson } from '../../model/json.ts';
 import { splitInstanceId } from '../../model/resource-ref.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
-import type { AuditEnd, AuditEntry, Operator, Writer } from './records.ts';
+import { AUDIT_VERSION, type AuditEnd, type AuditEntry, type Operator, type Writer } from './records.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -116,18 +116,43 @@ const RECORD_START = '{"v":';
 const BEGIN_PHASE = /^(?:intent|[a-z]+-begin)$/u;
 const END_PHASE = /^(?:outcome|[a-z]+-end)$/u;
 
+/** The end of every record. */
+const RECORD_END = /"pid":\d{1,10}(?:,"pidStart":"[^"]{0,100}")?\}$/u;
+/** After a power cut, a file system may show zeros in place of the last record. More of them have erased others. */
+const MAX_UNWRITTEN_CHARS = 8192;
+
+/** Whether the text is the beginning of a record, as a crash or a full disk leaves it. */
+const isTorn = (text: string): boolean => {
+  const [written = ''] = text.split('\0', 1);
+  const unwritten = text.slice(written.length);
+  if (unwritten.length > MAX_UNWRITTEN_CHARS || unwritten.replaceAll('\0', '') !== '') return false;
+  return RECORD_START.startsWith(written) || (written.startsWith(RECORD_START) && !RECORD_END.test(written));
+};
+
+const isFromNewerVersion = (line: string): boolean =>
+  Number(/^\{"v":(\d{1,9})[,}]/u.exec(line)?.[1]) > AUDIT_VERSION;
+
+export type UnreadableLine = { readonly text: string; readonly kind: 'damaged' | 'newer' };
+
 export type ParsedAudit = {
   /** Oldest intent first. */
   readonly entries: readonly AuditEntry[];
   /** The number of invalid lines, which were cut off by a crash or a full disk, or written by another program. */
   readonly invalidLineCount: number;
+  /** The first invalid line that was not only cut off. */
+  readonly unreadableLine?: UnreadableLine;
 };
 
 /** Pairs the records of `lines`, which come oldest first. An end without its intent becomes an entry of its own. */
 export const readAudit = (lines: Iterable<string>): ParsedAudit => {
   const entries = new Map<string, AuditEntry>();
   let invalidLineCount = 0;
-  const addRecord = ({ id, atMs, fields }: ParsedRecord): void => {
+  let unreadableLine: UnreadableLine | undefined;
+  /** Returns false if the text is no record. */
+  const addRecord = (text: string): boolean => {
+    const record = isFromNewerVersion(text) ? undefined : parseRecord(text);
+    if (record === undefined) return false;
+    const { id, atMs, fields } = record;
     const existingEntry = entries.get(id);
     const phase = asText(fields.phase);
     if (BEGIN_PHASE.test(phase)) {
@@ -136,21 +161,23 @@ export const readAudit = (lines: Iterable<string>): ParsedAudit => {
     } else if (END_PHASE.test(phase)) {
       const entry = existingEntry ?? entryOf(fields, id, atMs);
       entries.set(id, { ...entry, end: endOf(fields, atMs) });
-    } else invalidLineCount += 1;
+    } else return false;
+    return true;
   };
   for (const line of lines) {
-    if (line.trim() === '') continue;
-    const record = parseRecord(line);
-    if (record !== undefined) {
-      addRecord(record);
-      continue;
-    }
+    if (line.trim() === '' || addRecord(line)) continue;
     invalidLineCount += 1;
     const recordStart = line.lastIndexOf(RECORD_START);
-    const trailingRecord = recordStart > 0 ? parseRecord(line.slice(recordStart)) : undefined;
-    if (trailingRecord !== undefined) addRecord(trailingRecord);
+    const rest = recordStart > 0 && addRecord(line.slice(recordStart)) ? line.slice(0, recordStart) : line;
+    if (isFromNewerVersion(rest)) unreadableLine ??= { text: line, kind: 'newer' };
+    else if (!isTorn(rest) || parseJson(rest) !== undefined)
+      unreadableLine ??= { text: line, kind: 'damaged' };
   }
-  return { entries: [...entries.values()].toSorted((one, other) => one.atMs - other.atMs), invalidLineCount };
+  return {
+    entries: [...entries.values()].toSorted((one, other) => one.atMs - other.atMs),
+    invalidLineCount,
+    unreadableLine,
+  };
 };
 
 export type AuditFilter = {

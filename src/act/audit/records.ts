@@ -15,6 +15,9 @@ import { splitInstanceId } from '../../model/resource-ref.ts';
 import { stepByName } from '../../model/topology/graph.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
 
+/** The version of the record format, which is written as the field `v`. */
+export const AUDIT_VERSION = 1;
+
 /** Who acts: the account, the account before sudo, and the origin of the login (`SSH_CONNECTION`). */
 export type Operator = { readonly name: string; readonly sudoUser?: string; readonly sshConnection?: string };
 

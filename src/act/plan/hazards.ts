@@ -47,6 +47,7 @@ import { sideEffectsOf } from './side-effects.ts';
 import { startHazards } from './start-hazards.ts';
 import { killedStopHazards } from './stuck-stops.ts';
 import { waitingWritesText } from './synchronous-replicas.ts';
+import { unreadHazard } from './unchecked.ts';
 import { contentHazards } from './unit-contents.ts';
 
 /** The planned changes, and the actions that have not ended yet. */
@@ -279,6 +280,10 @@ const nodeDownHazards = ({ cluster, changes }: ChangeSet): readonly string[] =>
 const unknownChangeHazards = ({ changes }: ChangeSet): readonly string[] =>
   changes.flatMap((change) => (change.kind === 'unknown' ? change.description : []));
 
+/** Without its stored data, a check would overlook a replica, a dependency, a maintenance or another operator. */
+const unreadableDataHazards = ({ cluster }: ChangeSet): readonly string[] =>
+  (cluster.options.unreadable ?? []).map(unreadHazard);
+
 const HAZARD_FINDERS: readonly ((input: HazardInput) => readonly string[])[] = [
   oneShotHazards,
   failoverHazards,
@@ -305,6 +310,7 @@ const HAZARD_FINDERS: readonly ((input: HazardInput) => readonly string[])[] = [
   lostInRebootHazards,
   nodeDownHazards,
   unknownChangeHazards,
+  unreadableDataHazards,
 ];
 
 /** Returns one sentence for each hazard. An empty list does not prove safety, which `safety.ts` decides. */

@@ -39,6 +39,7 @@ import { createHistoryBrowser } from './history-browser.ts';
 import { startAlerts } from './notify.ts';
 import { recordConsole } from './record.ts';
 import { createForegroundRunner } from './run-in-foreground.ts';
+import { showUnreadableData } from './unreadable-data.ts';
 import type { StartUpdater } from './watch-files.ts';
 
 type PasswordPrompt = { read?: PromptForPassword };
@@ -68,7 +69,7 @@ const headlineLine = ({ atMs, headline }: Cluster): string => {
 /** Writes changes until a signal comes; returns the exit code. `startUpdater` keeps the configuration up to date. */
 const runAsStream = async (
   app: App,
-  { stdout, stopped, clock }: CommandContext,
+  { stdout, stopped, clock, unreadable }: CommandContext,
   startUpdater: StartUpdater | undefined,
 ): Promise<number> => {
   if (stopped.aborted) return exitCode.ok;
@@ -98,9 +99,11 @@ const runAsStream = async (
     write(headlineLine(cluster));
   });
   const removeConfigListener = app.onConfigured(() => report('the new configuration is now in effect'));
+  const stopPrinting = unreadable.printAtOnce();
   app.start();
   const updater = startUpdater?.(app);
   await untilAborted(stopped);
+  stopPrinting();
   unsubscribe();
   removeConfigListener();
   updater?.stop();
@@ -153,6 +156,7 @@ export const runConsole = async (
     clock,
     random,
     network: context.network,
+    unreadable: context.unreadable,
     ignoresConsoleLoad: ignoresConsoleLoad(env),
     source,
     runtimeDir: tmpdir(),
@@ -258,6 +262,7 @@ const runOnTerminal = async (
   };
   for (const event of ['end', 'close', 'error'] as const) stdin.on(event, onTerminalGone);
 
+  const stopShowingUnreadable = showUnreadableData(app.store, context.unreadable);
   const journals = createJournals(app);
   const unitLists = pollUnitLists(app, clock);
   const unwatchedUnits = unwatchedUnitEffects(app, clock);
@@ -303,6 +308,7 @@ const runOnTerminal = async (
       : createHistoryBrowser(screenStore, app, clock, journals, terminalEffects);
   await screen.closed.catch(onCrash);
   stopHandling();
+  stopShowingUnreadable();
   updater?.stop();
   historyBrowser?.stop();
   journals.close();

@@ -53,7 +53,10 @@ export const createHistoryBrowser = (
         const text = endedRollout && `now: ${rolloutName(endedRollout.plan)}: ${rolloutText(endedRollout)}`;
         if (text !== undefined) pastStore.dispatch({ kind: 'notice', text, tone: 'info' });
       }
-      pastStore.dispatch({ kind: 'loaded', data: pick(state, 'journals', 'manualActions') });
+      pastStore.dispatch({
+        kind: 'loaded',
+        data: pick(state, 'journals', 'manualActions', 'unreadableData'),
+      });
       const { notice } = state.ui;
       const isNewError = notice?.tone === 'bad' && notice !== before.ui.notice;
       if (isNewError) pastStore.dispatch({ kind: 'notice', text: `now: ${notice.text}`, tone: 'bad' });

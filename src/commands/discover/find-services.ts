@@ -3,7 +3,6 @@
  * nodes turn out to run PlasmaCloud, the built-in topology of that platform is used instead.
  */
 
-import { rmSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import type { App } from '../../app/app.ts';
 import { saveClusterIdentity } from '../../config/identity.ts';
@@ -17,7 +16,7 @@ import type { DiscoveryResult } from '../../discovery/discovery-result.ts';
 import type { DiscoverOptions } from '../../discovery/discovery-state.ts';
 import { prepareToSave } from '../../discovery/last-result.ts';
 import { syncDiscoveryMemory } from '../../discovery/memory-file.ts';
-import { skipRejected } from '../../discovery/rejections.ts';
+import { forgetRejections, skipRejected } from '../../discovery/rejections.ts';
 import { isSettled } from '../../discovery/settling.ts';
 import {
   type DiscoveredTopology,
@@ -27,7 +26,6 @@ import {
 } from '../../discovery/to-topology.ts';
 import type { CancelTimer } from '../../lib/clock.ts';
 import { pause } from '../../lib/pause.ts';
-import { tryRead } from '../../lib/try-read.ts';
 import { pick } from '../../model/collections.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { plural } from '../../model/text/phrases.ts';
@@ -96,7 +94,7 @@ async function* findServices(
   // This file lists the requests that services have rejected, so that later runs do not repeat them.
   const rejectedRequestsFile = `${statePath(environment, 'clusters')}/${cluster.config().inventory.id}.rejected`;
   // An operator who runs `discover` may have changed a service, so that command sends every request again.
-  if (options.rounds === ROUNDS.files) tryRead(() => rmSync(rejectedRequestsFile));
+  if (options.rounds === ROUNDS.files) forgetRejections(rejectedRequestsFile);
   try {
     yield* discover({
       nodes: () => cluster.config().inventory.nodes.map((node) => pick(node, 'name', 'address', 'via')),

@@ -3,7 +3,10 @@
 import { accessSync, constants, existsSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { openAudit } from '../../act/audit-file/audit.ts';
+import { readRecentAudit } from '../../act/audit-file/read.ts';
+import { readServiceHistory } from '../../config/service-history.ts';
 import type { Config } from '../../config/types.ts';
+import { openDiscoveryStore } from '../../discovery/store.ts';
 import { tryRead } from '../../lib/try-read.ts';
 import { THIS_HOST } from '../../model/inventory.ts';
 import { plural } from '../../model/text/phrases.ts';
@@ -66,6 +69,19 @@ const socketResult = (runtimeDir: string): CheckResult => {
   return failed('sockets', `${runtimeDir}: the path is too long for a socket`, remedy);
 };
 
+/** Reads the stored data on which the safety checks rely. */
+const storedDataResults = async (
+  config: Config,
+  context: CommandContext,
+): Promise<readonly CheckResult[]> => {
+  readServiceHistory(config);
+  openDiscoveryStore(context, config.inventory.id);
+  await readRecentAudit(config.audit.file);
+  return context.unreadable
+    .takeUnprinted()
+    .map(({ problem, remedy }) => warning('stored data', problem, remedy));
+};
+
 export const localResults = async (
   config: Config,
   context: CommandContext,
@@ -77,5 +93,6 @@ export const localResults = async (
   ok('node.js', process.version),
   await clientResult(config, context),
   auditResult(config),
+  ...(await storedDataResults(config, context)),
   socketResult(tmpdir()),
 ];

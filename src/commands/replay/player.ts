@@ -219,6 +219,8 @@ export const createPlayer = ({ open, store, clock, speed, returnToLive }: Player
   };
 
   const notFoundText = (recording: Recording, to: TravelDestination): string => {
+    const [problem] = recording.problems;
+    if (problem !== undefined) return `not found, but a part cannot be read: ${problem}`;
     if (to === 'previous-change') return 'nothing had changed before this';
     if (to === 'next-change') return 'nothing changes after this';
     if (to === 'incident-start') return 'nothing was wrong, as far as it was recorded';

@@ -4,7 +4,7 @@ import { resolve } from 'node:path';
 import type { Config } from '../../config/types.ts';
 import type { Moment } from '../../history/recording/moment.ts';
 import { reasonIn } from '../../lib/error-code.ts';
-import { type CommandContext, defineCommand, exitCode, refusal, wrongConfig } from '../command.ts';
+import { type CommandContext, defineCommand, exitCode, Refusal, refusal, wrongConfig } from '../command.ts';
 import { consoleFlags, file, speed } from '../command-line/flags.ts';
 import { tryConfig } from '../load-config.ts';
 
@@ -51,11 +51,16 @@ export const replay = async (
   context: CommandContext,
   { path, speed, skipMs }: Playback,
 ): Promise<number> => {
-  const { clock } = context;
+  const { clock, unreadable } = context;
+  const cannotRead = (reason: string, remedy: string): Refusal =>
+    // A damaged file is reported like all stored data, when the command ends.
+    unreadable.has('recording')
+      ? new Refusal('', exitCode.noInput)
+      : refusal(`${path}: ${reason}`, remedy, exitCode.noInput);
   const { openRecording } = await import('../../history/recording/reader.ts');
   const recording = await openRecording([path], { nowMs: clock.now() }).catch((error: unknown) => {
     const remedy = 'An open console records automatically; for another recording, name a file or directory';
-    throw refusal(`${path}: ${reasonIn(error)}`, remedy, exitCode.noInput);
+    throw cannotRead(reasonIn(error), remedy);
   });
   const firstMoment =
     skipMs === undefined
@@ -63,7 +68,7 @@ export const replay = async (
       : await recording.at(recording.fromMs + skipMs);
   if (firstMoment === undefined) {
     const reason = recording.problems[0] ?? 'the recording is empty';
-    throw refusal(`${path}: ${reason}`, 'Name another recording', exitCode.noInput);
+    throw cannotRead(reason, 'Name another recording');
   }
   const [{ runConsole }, { createPlayer }] = await Promise.all([
     import('../console/console.ts'),

@@ -26,7 +26,8 @@ export const replayWebSite = async (
       await writeFile(join(path, name), contents, 'base64');
     const config = join(path, 'plasmatop.yaml');
     await writeFile(config, 'cluster: demo\nnodes: [localhost]\n', { mode: 0o600 });
-    const replayContext = { ...context, flags: { ...context.flags, config } };
+    const env = { ...context.env, XDG_STATE_HOME: path };
+    const replayContext = { ...context, env, flags: { ...context.flags, config } };
     return await replay({ ...readConfig(replayContext), hint: HINT, scenarios }, replayContext, {
       path,
       speed,

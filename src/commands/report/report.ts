@@ -19,7 +19,7 @@ import {
 } from '../../history/incident/operator-actions.ts';
 import { nodeEvents } from '../../history/node-events.ts';
 import { findIncidents } from '../../history/recording/find-incidents.ts';
-import { openRecording, type Recording } from '../../history/recording/reader.ts';
+import { isNothingRecorded, openRecording, type Recording } from '../../history/recording/reader.ts';
 import { rankedNews } from '../../history/what-is-new.ts';
 import { localZone } from '../../lib/clock.ts';
 import { codeOf, reasonIn } from '../../lib/error-code.ts';
@@ -29,7 +29,7 @@ import { sentenceList } from '../../model/text/phrases.ts';
 import { toHtml, toMarkdown } from '../../views/report/document.ts';
 import type { IncidentReport } from '../../views/report/incident-sections.ts';
 import { reportBlocks } from '../../views/report/report.ts';
-import { type CommandContext, defineCommand, exitCode, refusal, wrongConfig } from '../command.ts';
+import { type CommandContext, defineCommand, exitCode, Refusal, refusal, wrongConfig } from '../command.ts';
 import { file, nodes, TIME_FORMATS_HELP, time } from '../command-line/flags.ts';
 import { tryConfig } from '../load-config.ts';
 import { readManualActions, readUnrecorded } from './journals.ts';
@@ -105,12 +105,8 @@ const illustrate = async (
 const readAudit = async (path: string, recording: Recording): Promise<readonly AuditEntry[]> => {
   const { inventory } = (await recording.at(recording.toMs)) ?? {};
   if (inventory === undefined) return [];
-  try {
-    return (await readFullAudit(path)).entries.filter((entry) => isOfCluster(entry, inventory));
-  } catch (error) {
-    if (codeOf(error) === 'ENOENT') return [];
-    throw error;
-  }
+  const { entries } = await readFullAudit(path).catch(() => ({ entries: [] }));
+  return entries.filter((entry) => isOfCluster(entry, inventory));
 };
 
 /** Writes a new file. Throws a `Refusal` if the file exists, because somebody may have edited it. */
@@ -164,11 +160,16 @@ const openSources = async (sinceMs: number, context: CommandContext): Promise<So
   const config = loaded.ok ? loaded.config : undefined;
   const liveConfig = namedPath === undefined ? config : undefined;
   const path = liveConfig?.record.directory ?? resolve(cwd, namedPath ?? '');
-  const recordingOrError = await openRecording([path], { nowMs: clock.now() }).catch(reasonIn);
+  const recordingOrError = await openRecording([path], { nowMs: clock.now() }).catch((error: unknown) => {
+    // The journals can stand in for a recording that is missing or damaged, but not for one that is ambiguous.
+    if (isNothingRecorded(error) || context.unreadable.has('recording')) return reasonIn(error);
+    throw refusal(`no recording can be read: ${reasonIn(error)}`, '', exitCode.noInput);
+  });
   const recording = typeof recordingOrError === 'string' ? undefined : recordingOrError;
   const unrecorded = liveConfig && (await readUnrecorded(liveConfig, sinceMs, recording, context));
   const unreadableNodes = unrecorded?.unreadable ?? [];
   if (recording === undefined && unreadableNodes.length === (liveConfig?.inventory.nodes.length ?? 0)) {
+    if (context.unreadable.has('recording')) throw new Refusal('', exitCode.noInput);
     throw refusal(
       `no recording can be read: ${recordingOrError}`,
       liveConfig ? NO_SOURCE_REMEDY : '',
@@ -199,7 +200,8 @@ const incidentReports = async (
     reports.push(
       await illustrate(withOperatorActions(incident, actions), recording, isWebPage(context.flags.out)),
     );
-  for (const problem of recording.problems) context.stderr.write(`plasmatop: ${problem}\n`);
+  if (!context.unreadable.has('recording'))
+    for (const problem of recording.problems) context.stderr.write(`plasmatop: ${problem}\n`);
   return reports;
 };
 
@@ -214,12 +216,14 @@ const report = async (context: CommandContext<typeof flags>): Promise<number> =>
   if (firstMs === undefined) {
     if (unreadableNodes.length > 0)
       stderr.write(`plasmatop: the journal of ${sentenceList(unreadableNodes)} cannot be read\n`);
+    // The incident may be in the part that cannot be read, which is reported when the command ends.
+    if (context.unreadable.has('recording')) return exitCode.noInput;
     stderr.write(`plasmatop: ${noIncidentText(sinceMs, recording, liveConfig !== undefined)}\n`);
     return exitCode.ok;
   }
   const zone = localZone(firstMs);
   const title = `Incident report of ${recording?.cluster ?? config?.inventory.cluster}, ${formatDateTime(firstMs, zone)}`;
-  const blocks = reportBlocks(title, reports, zone, unrecorded);
+  const blocks = reportBlocks(title, reports, zone, unrecorded, context.unreadable.sentences());
   const { out } = context.flags;
   const text = isWebPage(out) ? toHtml(title, blocks) : toMarkdown(blocks);
   if (out === undefined) context.stdout.write(text);
@@ -240,7 +244,7 @@ export const command = defineCommand({
   ],
   exits: [
     ['0', 'written, or nothing was wrong'],
-    ['66', 'there is neither a recording nor a journal that can be read'],
+    ['66', 'stored data cannot be read, or there is neither a recording nor a journal'],
     ['73', 'the file exists, or cannot be written'],
   ],
   run: report,

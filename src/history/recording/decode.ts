@@ -28,6 +28,7 @@ import {
 } from './moment.ts';
 import {
   applyRecordedDelta,
+  NewerRecording,
   parseRecordedLine,
   sanitiseJson,
   UnreadableRecording,
@@ -88,9 +89,8 @@ const parseHeader = (line: string): unknown => {
   const { format, version } = (value ?? {}) as { readonly format?: unknown; readonly version?: unknown };
   if (format !== FORMAT) throw new UnreadableRecording('it is not a plasmatop recording');
   if (version !== VERSION) {
-    throw new UnreadableRecording(
-      'another version of plasmatop wrote it: read it with that version, or a newer one',
-    );
+    const message = 'another version of plasmatop wrote it: read it with that version, or a newer one';
+    throw Number(version) > VERSION ? new NewerRecording(message) : new UnreadableRecording(message);
   }
   return value;
 };
@@ -322,7 +322,8 @@ const EVENTS_MARKER = ',"e":[';
 /** The changes that were seen while a file was written, oldest first. */
 export function* changesIn(lines: readonly string[]): Generator<ClusterEvent> {
   for (const line of lines.slice(2)) {
-    if (!line.includes(EVENTS_MARKER)) continue;
+    // A line that does not begin with a time is damaged, and fails to be parsed.
+    if (!line.includes(EVENTS_MARKER) && TIME_PREFIX.test(line)) continue;
     const { e: rawEvents } = validateShape(momentSchema, parseRecordedLine(line));
     yield* validateShape(eventsSchema, sanitiseJson(rawEvents)).toReversed();
   }

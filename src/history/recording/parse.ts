@@ -9,6 +9,12 @@ import { applyDelta } from './delta.ts';
 /** The error for a file that cannot be read, or not to its end. The message is one sentence. */
 export class UnreadableRecording extends Error {}
 
+/** The error for a file whose format is newer than that of this version. */
+export class NewerRecording extends UnreadableRecording {}
+
+/** The error for a folder or a file in which nothing has been recorded. */
+export class EmptyRecording extends UnreadableRecording {}
+
 const MAX_TEXT_CHARS = 100_000;
 const PRINTABLE_ASCII = /^[\x20-\x7e]*$/u;
 /** The fields whose text may have several lines. */

@@ -4,17 +4,19 @@
  * read only for its spans: the periods for which it is the chosen source.
  */
 import { basename } from 'node:path';
+import { codeOf, reasonIn } from '../../lib/error-code.ts';
+import { type ReadFault, reportUnreadable } from '../../lib/unreadable-data.ts';
 import type { ClusterEvent } from '../../model/cluster.ts';
-import { changesIn, lastChangeBefore, timesIn } from './decode.ts';
+import { sanitiseLine } from '../../model/text/sanitise.ts';
+import { changesIn, createFileDecoder, lastChangeBefore, timesIn } from './decode.ts';
 import { fileName, recordedFiles } from './format.ts';
 import type { Moment } from './moment.ts';
-import { UnreadableRecording } from './parse.ts';
+import { EmptyRecording, NewerRecording, UnreadableRecording } from './parse.ts';
 import { momentsOf } from './play.ts';
 import {
   type FileSummaryCache,
   filesIn,
   readRecordingLines,
-  reasonOf,
   type Span,
   spansOf,
   writersOf,
@@ -50,12 +52,26 @@ export type Recording = {
 const EXAMPLE_NAME = fileName({ startMs: Date.UTC(2026, 11, 24, 3), writer: '4711-k2f', number: 1 });
 
 /** Explains why no recording was found. A file's name holds its start time, so a renamed file cannot be read. */
-const notFoundText = (paths: readonly string[]): string => {
+const notFoundError = (paths: readonly string[]): UnreadableRecording => {
   const renamedPath = paths.find((path) => path.endsWith('.gz'));
   return renamedPath === undefined
-    ? 'there is no recording'
-    : `${basename(renamedPath)} is not the name of a recording: give the file back its own, such as ${EXAMPLE_NAME}`;
+    ? new EmptyRecording('there is no recording')
+    : new UnreadableRecording(
+        `${basename(renamedPath)} is not the name of a recording: give the file back its own, such as ${EXAMPLE_NAME}`,
+      );
 };
+
+/** Whether the error means that nothing was recorded there, or that the retention limits have deleted it since. */
+export const isNothingRecorded = (error: unknown): boolean =>
+  error instanceof EmptyRecording || ['ENOENT', 'ENOTDIR'].includes(codeOf(error));
+
+const faultOf = (error: unknown): ReadFault => {
+  if (error instanceof NewerRecording) return { kind: 'newer' };
+  return codeOf(error) === '' ? { kind: 'damaged' } : { kind: 'inaccessible', reason: reasonIn(error) };
+};
+
+/** An unfinished file that ends this long before its console's next one has lost moments. */
+const MAX_LOST_MS = 10_000;
 
 export type OpenOptions = {
   /** A cache that makes it faster to open the same files again. */
@@ -73,18 +89,32 @@ export const openRecording = async (
   { cache = new Map(), nowMs = Number.POSITIVE_INFINITY }: OpenOptions = {},
 ): Promise<Recording> => {
   const problems: string[] = [];
-  const reportProblem = (path: string, reason: string): void => {
-    const text = `${basename(path)}: ${reason}`;
+  let emptyFileError: unknown;
+  const reportProblem = (path: string, error: unknown): void => {
+    if (isNothingRecorded(error)) {
+      emptyFileError ??= error;
+      return;
+    }
+    reportUnreadable('recording', path, faultOf(error));
+    const text = `${basename(path)}: ${sanitiseLine(reasonIn(error))}`;
     if (!problems.includes(text)) problems.push(text);
   };
-  const files = (await Promise.all(paths.map(filesIn))).flat();
+  const listFiles = (path: string): Promise<readonly string[]> =>
+    filesIn(path).catch((error: unknown) => {
+      reportProblem(path, error);
+      throw error;
+    });
+  const files = (await Promise.all(paths.map(listFiles))).flat();
   const pastFiles = recordedFiles(files).flatMap(({ path, startMs }) => (startMs > nowMs ? [] : path));
   const writers = await writersOf(pastFiles.length > 0 ? pastFiles : files, cache, reportProblem);
   if (pastFiles.length > 0 && pastFiles.length < recordedFiles(files).length) {
     problems.push('some files begin later than now: the clock of this host was wrong, or is');
   }
   const [newestWriter] = writers.toSorted((one, other) => other.endMs - one.endMs);
-  if (newestWriter === undefined) throw new UnreadableRecording(problems[0] ?? notFoundText(paths));
+  if (newestWriter === undefined)
+    throw problems.length > 0
+      ? new UnreadableRecording(problems[0])
+      : (emptyFileError ?? notFoundError(paths));
   const { cluster, owner } = newestWriter;
   const other = writers.find((writer) => writer.owner !== owner)?.cluster;
   if (other !== undefined) {
@@ -96,19 +126,24 @@ export const openRecording = async (
 
   let cachedFile: { readonly path: string; readonly read: ReturnType<typeof readRecordingLines> } | undefined;
   /** Caches the last file, because seeking first finds a time in a file and then reads a moment from the same file. */
-  const readCached = (path: string): ReturnType<typeof readRecordingLines> => {
+  const readLines = async ({ path, startMs, untilMs, isLastFile }: Span): Promise<readonly string[]> => {
     if (cachedFile?.path !== path) cachedFile = { path, read: readRecordingLines(path) };
-    return cachedFile.read;
+    const { lines, error, isUnfinished } = await cachedFile.read;
+    if (error !== undefined) reportProblem(path, error);
+    else if (isUnfinished && !isLastFile && untilMs - (timesIn(lines).at(-1) ?? startMs) > MAX_LOST_MS)
+      reportProblem(path, new UnreadableRecording('its end is missing'));
+    return lines;
   };
 
   /** Yields the readable moments of one span. `pickStart` picks the first moment from the times in the file. */
   async function* momentsIn(
-    { path, afterMs, untilMs }: Span,
+    span: Span,
     pickStart: (times: readonly number[]) => number | undefined,
   ): AsyncGenerator<Moment> {
-    const { lines, problem } = await readCached(path);
+    const { path, afterMs, untilMs } = span;
+    const lines = await readLines(span);
     const fromMs = pickStart(timesIn(lines));
-    if (fromMs === undefined) return;
+    if (fromMs === undefined || lines.length === 0) return;
     try {
       for (const moment of momentsOf(lines, Math.max(fromMs, afterMs))) {
         const { id = moment.inventory.cluster } = moment.inventory;
@@ -116,21 +151,27 @@ export const openRecording = async (
         if (moment.nowMs > untilMs) break;
         if (moment.nowMs > afterMs) yield moment;
       }
-      if (problem !== undefined) reportProblem(path, problem);
     } catch (error) {
-      reportProblem(path, reasonOf(error));
+      reportProblem(path, error);
     }
   }
 
+  const checkedWriters = new Set<string>();
   /** Returns the readable changes of one span, oldest first. */
-  const changesOf = (lines: readonly string[], { path, afterMs, untilMs }: Span): readonly ClusterEvent[] => {
+  const changesOf = (lines: readonly string[], span: Span): readonly ClusterEvent[] => {
+    const { path, writer, afterMs, untilMs } = span;
     const changes: ClusterEvent[] = [];
     try {
+      // Without this, a file in an unknown format would pass for one without changes. A console has only one format.
+      if (lines.length > 0 && !checkedWriters.has(writer)) {
+        createFileDecoder(lines);
+        checkedWriters.add(writer);
+      }
       for (const change of changesIn(lines)) {
         if (change.atMs > afterMs && change.atMs <= untilMs) changes.push(change);
       }
     } catch (error) {
-      reportProblem(path, reasonOf(error));
+      reportProblem(path, error);
     }
     return changes;
   };
@@ -140,7 +181,7 @@ export const openRecording = async (
     try {
       return lastChangeBefore(lines);
     } catch (error) {
-      reportProblem(path, reasonOf(error));
+      reportProblem(path, error);
       return undefined;
     }
   };
@@ -184,7 +225,7 @@ export const openRecording = async (
         if (span.afterMs >= atMs) continue;
         // Skip the files without changes: each file records when its console last saw a change before it.
         if (span.writer === quietPeriod?.writer && span.afterMs >= (quietPeriod.sinceMs ?? atMs)) continue;
-        const { lines } = await readCached(span.path);
+        const lines = await readLines(span);
         yield* changesOf(lines, span)
           .filter((change) => change.atMs <= atMs)
           .toReversed();
@@ -193,7 +234,7 @@ export const openRecording = async (
     },
     changes: async function* ({ fromMs = -Infinity, toMs = Infinity } = {}) {
       for (const span of spansBetween(fromMs, toMs)) {
-        const { lines } = await readCached(span.path);
+        const lines = await readLines(span);
         yield* changesOf(lines, span).filter(({ atMs }) => atMs >= fromMs && atMs <= toMs);
       }
     },

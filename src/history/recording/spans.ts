@@ -1,14 +1,12 @@
 /** Finds and unpacks the files of a recording, and decides which console's file is read for which period. */
 
-import { createReadStream } from 'node:fs';
-import { readdir, stat } from 'node:fs/promises';
+import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { constants, createGunzip } from 'node:zlib';
-import { codeOf, reasonIn } from '../../lib/error-code.ts';
-import { sanitiseLine } from '../../model/text/sanitise.ts';
+import { codeOf } from '../../lib/error-code.ts';
 import { ownerOf, timesIn } from './decode.ts';
 import { FILE_MS, type RecordingFile, recordedFiles } from './format.ts';
-import { UnreadableRecording } from './parse.ts';
+import { EmptyRecording, UnreadableRecording } from './parse.ts';
 
 /** A limit against gzip bombs. It is more than a console writes into one file. */
 const MAX_FILE_BYTES = 512 * 1024 * 1024;
@@ -16,32 +14,48 @@ const MAX_FILE_BYTES = 512 * 1024 * 1024;
 /** Most files fit in one chunk. Each further chunk waits for the thread pool, which is slow on a busy host. */
 const CHUNK_BYTES = 1024 * 1024;
 
-/** The complete lines of a file. `problem` says why the rest could not be read. */
-type Lines = { readonly lines: readonly string[]; readonly problem?: string };
+type Lines = {
+  /** The complete lines of a file; none if it ends before its initial state does. */
+  readonly lines: readonly string[];
+  /** The reason why the rest could not be read. */
+  readonly error?: unknown;
+  /** The file has no gzip trailer: it is still being written, its console was killed, or its end was lost. */
+  readonly isUnfinished: boolean;
+};
+
+const HEADER_LINES = 2;
+/** A gzip file ends with the size of its content, in this many bytes. */
+const SIZE_BYTES = 4;
 
 /** Unpacks a file, which may be truncated, damaged or foreign. Never rejects. */
 export const readRecordingLines = async (path: string): Promise<Lines> => {
   const chunks: Buffer[] = [];
   let size = 0;
-  let problem: string | undefined;
-  // A file that is still being written, or whose console was killed, has no gzip trailer.
-  const gunzip = createGunzip({ finishFlush: constants.Z_SYNC_FLUSH, chunkSize: CHUNK_BYTES });
-  const file = createReadStream(path, { highWaterMark: CHUNK_BYTES });
-  file.once('error', (error) => gunzip.destroy(error));
+  let error: unknown;
+  let isUnfinished = false;
   try {
-    for await (const chunk of file.pipe(gunzip)) {
+    const bytes = await readFile(path);
+    const gunzip = createGunzip({ finishFlush: constants.Z_SYNC_FLUSH, chunkSize: CHUNK_BYTES });
+    // After a power cut, a file system may show zeros in place of the last writes.
+    gunzip.end(bytes.subarray(0, bytes.findLastIndex((byte) => byte !== 0) + 1));
+    for await (const chunk of gunzip) {
       chunks.push(chunk as Buffer);
       size += (chunk as Buffer).length;
       if (size > MAX_FILE_BYTES) throw new UnreadableRecording('it is too large');
     }
-  } catch (error) {
-    problem = codeOf(error).startsWith('Z_') ? 'it is damaged, or not a recording' : reasonIn(error);
-    file.destroy();
+    isUnfinished = size === 0 || bytes.readUInt32LE(bytes.length - SIZE_BYTES) !== size;
+  } catch (cause) {
+    error = codeOf(cause).startsWith('Z_')
+      ? new UnreadableRecording('it is damaged, or not a recording')
+      : cause;
   }
   const lines = Buffer.concat(chunks).toString('utf8').split('\n');
   // The last line is empty, or was not written to its end.
   lines.pop();
-  return { lines, problem };
+  if (lines.length >= HEADER_LINES || error !== undefined) return { lines, error, isUnfinished };
+  return isUnfinished
+    ? { lines: [], isUnfinished }
+    : { lines, isUnfinished, error: new UnreadableRecording('it is not a plasmatop recording') };
 };
 
 export const filesIn = async (path: string): Promise<readonly string[]> =>
@@ -55,6 +69,8 @@ export type Span = {
   readonly startMs: number;
   readonly afterMs: number;
   readonly untilMs: number;
+  /** Only a console's last file may be unfinished. */
+  readonly isLastFile: boolean;
 };
 
 /** The owner and the end time of a console's files, as read from its last one. */
@@ -76,20 +92,18 @@ const summariseFile = async (
   const { size } = await stat(path);
   const cached = cache.get(path);
   if (cached?.size === size) return cached;
-  const { lines, problem = 'it is empty' } = await readRecordingLines(path);
-  if (lines.length === 0) throw new UnreadableRecording(problem);
+  const { lines, error } = await readRecordingLines(path);
+  if (lines.length === 0) throw error ?? new EmptyRecording('it is empty');
   const summary = { ...ownerOf(lines), size, endMs: timesIn(lines).at(-1) ?? startMs };
   cache.set(path, summary);
   return summary;
 };
 
-export const reasonOf = (error: unknown): string => sanitiseLine(reasonIn(error));
-
 /** Finds the consoles that wrote these files. `reportProblem` is called for each file that cannot be read. */
 export const writersOf = async (
   paths: readonly string[],
   cache: FileSummaryCache,
-  reportProblem: (path: string, reason: string) => void,
+  reportProblem: (path: string, error: unknown) => void,
 ): Promise<readonly Writer[]> => {
   const writers: Writer[] = [];
   for (const writerFiles of Map.groupBy(recordedFiles(paths), ({ writer }) => writer).values()) {
@@ -100,7 +114,7 @@ export const writersOf = async (
         writers.push({ ...(await summariseFile(lastFile, cache)), files: sortedFiles });
         break;
       } catch (error) {
-        reportProblem(lastFile.path, reasonOf(error));
+        reportProblem(lastFile.path, error);
         sortedFiles.pop();
       }
     }
@@ -143,6 +157,7 @@ export const spansOf = (writers: readonly Writer[]): readonly Span[] => {
         writer,
         startMs,
         afterMs: startMs - 1,
+        isLastFile: index === files.length - 1,
         untilMs: nextStartMs < startMs ? latestEndMs : Math.min(nextStartMs, latestEndMs),
       };
     });

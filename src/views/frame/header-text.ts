@@ -37,6 +37,7 @@ const flagsOf = (state: AppState, showsHostNote: boolean): readonly TonedText[] 
       isPast ? ['PAUSED', 'flag'] : [`PAUSED ${formatAge(state.nowMs - state.pausedData.nowMs)}`, 'alarm'],
     );
   if (state.fullDisk !== undefined && !isPast) flags.push(['LOCAL DISK FULL', 'alarm']);
+  if (state.unreadableData !== undefined) flags.push(['UNREADABLE DATA', 'flag']);
   if (insecure) flags.push(['INSECURE TLS', 'alarm']);
   if (state.mode.readOnly && !isPast) flags.push(['READ-ONLY', 'flag']);
   if (state.mode.source === 'demo' && state.inventory.cluster !== 'demo') flags.push(['DEMO', 'flag']);

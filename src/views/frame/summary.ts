@@ -171,7 +171,9 @@ const maintenanceAndHostNotes = (state: AppState, max: number): readonly Item[] 
     text,
     end: index === max - 1 ? moreText(maintenanceTexts.length - max) : '',
   }));
-  const hostTexts = [localProblem, state.fullDisk].filter((text) => text !== undefined);
+  const hostTexts = [localProblem, state.fullDisk, ...(state.unreadableData ?? [])].filter(
+    (text) => text !== undefined,
+  );
   return [...notes, ...hostTexts.map((text) => ({ label: 'note', text }))];
 };
 
@@ -327,6 +329,7 @@ export const quietNotesOf = (state: AppState): readonly Item[] => {
   const texts = [
     localProblem,
     state.fullDisk,
+    ...(state.unreadableData ?? []),
     ...maintenanceLines(cluster, state.timeZone),
     ...notices,
     state.fleet && cause,

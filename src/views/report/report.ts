@@ -112,6 +112,7 @@ export const reportBlocks = (
   allReports: readonly IncidentReport[],
   zone: TimeZone,
   unrecorded: JournalHistory = { events: [], unreadable: [] },
+  unreadableData: readonly string[] = [],
 ): readonly Block[] => {
   const { reports = [], planned = [] } = Object.groupBy(allReports, ({ incident }) =>
     plannedActionOf(incident) ? 'planned' : 'reports',
@@ -136,6 +137,7 @@ export const reportBlocks = (
   return [
     heading(1, title),
     paragraph(`${sourceText(reports.length, planned.length)} ${note}`),
+    ...unreadableData.map((sentence) => paragraph(`This report may be incomplete, because ${sentence}`)),
     ...(overview.length > 1 ? table(['began', 'duration', 'incident'], overview) : []),
     ...reports.flatMap((report, index) => incidentSections(report, clock, incidents[index - 1])),
     ...plannedSection(interruptions, clock),

@@ -256,6 +256,7 @@ export const simulate = ({
     fakeSsh,
     network,
     directory,
+    stateHome,
     configure,
     start,
     open,

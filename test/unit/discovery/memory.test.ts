@@ -12,6 +12,7 @@ import { draftOf } from '../../../src/discovery/draft.ts';
 import { type Memory, memorySchema, withMemory } from '../../../src/discovery/memory.ts';
 import { syncDiscoveryMemory } from '../../../src/discovery/memory-file.ts';
 import { toDiscoveredTopology } from '../../../src/discovery/to-topology.ts';
+import { collectUnreadable } from '../../../src/lib/unreadable-data.ts';
 import { recordedShopNodes } from './shop.ts';
 
 const DAY_MS = 24 * 3_600_000;
@@ -135,12 +136,24 @@ it('keeps the check of an earlier release, which sent fewer lines and read fewer
   expect(service('redis-server')?.checks).toMatchObject([{ send: ['PING', 'INFO'] }]);
 });
 
-it.each(['{"version":1,"serv', '{"version":0}'])('ignores and replaces the invalid state file %s', (text) => {
-  const { run, file } = afterHealthyRun();
-  writeFileSync(file, text);
-  expect(run(discover()).service('patroni')?.needs).toEqual(['etcd']);
-  expect(JSON.parse(readFileSync(file, 'utf8')).version).toBe(1);
-});
+it.each([
+  ['{"version":1,"serv', 'damaged'],
+  ['{"version":0}', 'damaged'],
+  ['{"version":2}', 'newer'],
+])(
+  'works without the state file %s, reports it as %s, and replaces it only once it is gone',
+  (text, kind) => {
+    const { run, file } = afterHealthyRun();
+    writeFileSync(file, text);
+    using unreadable = collectUnreadable();
+    expect(run(discover()).service('patroni')?.needs).toEqual(['etcd']);
+    expect(unreadable.list()).toEqual([{ data: 'services', path: file, fault: { kind } }]);
+    expect(readFileSync(file, 'utf8')).toBe(text);
+    rmSync(file);
+    run(discover());
+    expect(JSON.parse(readFileSync(file, 'utf8')).version).toBe(1);
+  },
+);
 
 it('keeps the checks of a unit that is active, but listens nowhere', () => {
   const { run } = afterHealthyRun();

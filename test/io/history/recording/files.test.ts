@@ -6,13 +6,14 @@
 import { mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { gunzipSync, gzipSync } from 'node:zlib';
+import { constants, gunzipSync, gzipSync } from 'node:zlib';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { readFileName } from '../../../../src/history/recording/format.ts';
+import { fileName, readFileName } from '../../../../src/history/recording/format.ts';
 import type { Moment } from '../../../../src/history/recording/moment.ts';
 import { openRecording } from '../../../../src/history/recording/reader.ts';
 import type { FileSummaryCache } from '../../../../src/history/recording/spans.ts';
 import type { RecorderOptions } from '../../../../src/history/recording/writer.ts';
+import { collectUnreadable } from '../../../../src/lib/unreadable-data.ts';
 import type { AppState } from '../../../../src/state/state.ts';
 import { START_MS, type World, worldWithNodes } from '../../../unit/diagnose/world.ts';
 import { comparableEvaluation } from '../../../unit/history/recording/record-batches.ts';
@@ -283,6 +284,38 @@ describe('a damaged or foreign recording file', () => {
     expect(timesOf(await toArray(recording.moments()))).toEqual([2000, 4000]);
     expect(recording.problems).toEqual([expect.stringContaining('t: Invalid input')]);
     expect((await recording.at(START_MS + 8000))?.nowMs).toBe(START_MS + 4000);
+  });
+
+  test('the remains of a crash or a power cut are no problem', async () => {
+    const { path, lines } = await record();
+    const flushed = (text: string): Buffer => gzipSync(text, { finishFlush: constants.Z_SYNC_FLUSH });
+    writeFileSync(path, Buffer.concat([flushed(`${lines.join('\n')}\n{"t":17`), Buffer.alloc(4096)]));
+    const startMs = START_MS + 60_000;
+    writeFileSync(join(directory, fileName({ startMs, writer: 'empty', number: 2 })), '');
+    writeFileSync(
+      join(directory, fileName({ startMs, writer: 'header', number: 3 })),
+      flushed(`${lines[0]}\n{"at`),
+    );
+    using unreadable = collectUnreadable();
+    const recording = await openRecording([directory]);
+    expect(timesOf(await toArray(recording.moments()))).toEqual([2000, 4000, 6000, 8000]);
+    expect([recording.problems, unreadable.list()]).toEqual([[], []]);
+  });
+
+  test.each<[string, (bytes: Buffer) => Buffer]>([
+    ['emptied', () => Buffer.alloc(0)],
+    ['cut in half', (bytes) => bytes.subarray(0, bytes.length / 2)],
+    ['overwritten in the middle', (bytes) => bytes.fill(7, 500, 520)],
+    ['given a foreign line', (bytes) => gzipSync(`${gunzipSync(bytes)}nonsense\n`)],
+  ])('a search for changes reports a file in the middle of a recording that was %s', async (_, damage) => {
+    const { poll, close } = openConsole();
+    for (let minute = 0; minute < 12; minute += 1) poll([], 60_000);
+    await close();
+    const path = join(directory, files()[1] ?? '');
+    writeFileSync(path, damage(readFileSync(path)));
+    using unreadable = collectUnreadable();
+    await toArray((await openRecording([directory])).changes());
+    expect(unreadable.list()).toEqual([{ data: 'recording', path, fault: { kind: 'damaged' } }]);
   });
 
   test('control characters in a recording file are replaced when the file is read', async () => {

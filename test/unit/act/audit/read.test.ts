@@ -6,6 +6,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { matchesAuditFilter, readAudit } from '../../../../src/act/audit/read.ts';
+import { auditLine } from '../../../../src/act/audit-file/audit.ts';
 
 const COMMON_FIELDS = {
   v: 1,
@@ -107,6 +108,33 @@ describe('the audit reader', () => {
     ]);
     expect(invalidLineCount).toBe(4);
     expect(entries.map(({ id }) => id)).toEqual(['b', 'c']);
+  });
+
+  it('a record that was cut off at any point is no damage, whatever a crash has left behind it', () => {
+    const line = auditLine(
+      JSON.parse(intentLine('a', T1)),
+      { name: 'root' },
+      { host: 'jump1', pid: 4711, start: '99' },
+    ).trimEnd();
+    const tornLines = Array.from(line, (_, length) => line.slice(0, length)).flatMap((start) => [
+      start,
+      `${start}\0\0\0`,
+      `${start}${line}`,
+    ]);
+    expect(readAudit(tornLines).unreadableLine).toBeUndefined();
+  });
+
+  it.each([
+    ['a foreign line', 'damaged', 'nonsense'],
+    ['a record without a phase', 'damaged', `{"v":1,"id":"a","ts":"${T1}"}`],
+    ['a record with a hole', 'damaged', '{"v":1,"id":"a","ts":"2026-,"host":"jump1","pid":4711}'],
+    ['a long run of zeros', 'damaged', '\0'.repeat(20_000)],
+    ['a record of version 2', 'newer', `{"v":2,"id":"a","ts":"${T1}","phase":"intent"}`],
+  ])('%s counts as %s, and the other records are read', (_, kind, text) => {
+    expect(readAudit([text, intentLine('b', T2)])).toMatchObject({
+      entries: [{ id: 'b' }],
+      unreadableLine: { kind, text },
+    });
   });
 
   it('when an action has several outcomes in the audit log, the last outcome is used', () => {
