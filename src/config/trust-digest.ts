@@ -51,6 +51,7 @@ const FIRST_SHIPPED_LINES: readonly string[] = [
  */
 const OMITTED_VALUES: readonly (readonly string[])[] = [
   [...FIRST_SHIPPED_LINES, 'INFO commandstats'],
+  FIRST_SHIPPED_LINES,
   [...FIRST_SHIPPED_LINES, 'chronyc -n tracking'],
 ];
 

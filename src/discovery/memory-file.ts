@@ -21,7 +21,7 @@ export const syncDiscoveryMemory = (
 ): DiscoveryResult => {
   const store = openDiscoveryStore(environment, clusterId);
   const { value: content = {} } = store;
-  const savedMemory = 'version' in content ? content : undefined;
+  const savedMemory = content.version === undefined ? undefined : content;
   const attempt = tryRead(() => {
     const merged = withMemory(discovery, savedMemory, nowMs);
     // This call throws if the memory makes no valid topology.

@@ -12,7 +12,10 @@ import { memorySchema } from './memory.ts';
 /** The last result is a cache, which is valid only for the version and the settings that its seal covers. */
 const cacheFields = { lastResult: z.object({ seal: z.string(), data: z.string() }).optional() };
 /** A file has no memory until a discovery has been complete. */
-const contentSchema = z.union([memorySchema.extend(cacheFields), z.strictObject(cacheFields)]);
+const contentSchema = z.union([
+  memorySchema.extend(cacheFields),
+  z.strictObject({ version: z.undefined().optional(), ...cacheFields }),
+]);
 
 const FORMAT = jsonFormat('services', contentSchema, {
   maxKib: 32 * 1024,

@@ -42,7 +42,7 @@ export const recordHeader = (id: string, cluster: string, nowMs: number, reason?
   ...(reason?.trim() && { reason }),
 });
 
-type ActionCommon = RecordCommon & {
+export type ActionCommon = RecordCommon & {
   readonly verb: Verb;
   /** The verb that the operator has read, if it differs: the rerun of a failed service is a restart. */
   readonly displayedVerb?: Verb;

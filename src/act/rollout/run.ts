@@ -69,7 +69,7 @@ export const createRollouts = (options: RolloutsOptions) => {
       outcome: endedRollout.state === 'done' ? 'done' : 'stopped',
       message: endedRollout.message,
       durationMs: Math.round(clock.monotonic() - startedAtMs),
-      ...(interruptedIds.has(id) && mayContinue(endedRollout) && { interrupted: true }),
+      interrupted: (interruptedIds.has(id) && mayContinue(endedRollout)) || undefined,
     });
     if (endWrite.ok) return endedRollout;
     return scheduler.close({

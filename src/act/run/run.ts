@@ -14,7 +14,7 @@ import { drainCommandLines } from '../../model/drain.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { sentenceList } from '../../model/text/phrases.ts';
 import type { UnitName } from '../../model/topology.ts';
-import { type AuditRecord, recordHeader } from '../audit/records.ts';
+import { type ActionCommon, type AuditRecord, recordHeader } from '../audit/records.ts';
 import type { AuditResult } from '../audit-file/audit.ts';
 import { type ActionEnd, NOT_SENT } from '../outcome/goal.ts';
 import type { Canary } from '../outcome/last-look.ts';
@@ -93,14 +93,15 @@ const invocationsOf = ({ facts }: Cluster, plan: Plan): Readonly<Record<UnitName
   );
 
 /** Returns the fields of an intent record about the configuration tests, and about the servers to be drained. */
-const preparationFields = (cluster: Cluster, { changes, drains }: Plan) => {
+const preparationFields = (
+  cluster: Cluster,
+  { changes, drains }: Plan,
+): Pick<Extract<AuditRecord, { readonly starts: unknown }>, 'configTests' | 'drains' | 'drainCommands'> => {
   const configTests = configTestsOf(cluster, changes);
   return {
-    ...(configTests.length > 0 && { configTests }),
-    ...(drains && {
-      drains: drains.map(({ name }) => name),
-      drainCommands: drains.flatMap(drainCommandLines),
-    }),
+    configTests: configTests.length > 0 ? configTests : undefined,
+    drains: drains?.map(({ name }) => name),
+    drainCommands: drains?.flatMap(drainCommandLines),
   };
 };
 
@@ -209,11 +210,11 @@ export const createRunner = (options: RunnerOptions) => {
     return [];
   };
 
-  const auditFields = ({ action: { id, plan, part }, request: { reason } }: Recorded) => ({
+  const auditFields = ({ action: { id, plan, part }, request: { reason } }: Recorded): ActionCommon => ({
     ...recordHeader(id, inventory.cluster, clock.now(), reason),
     verb: plan.verb,
-    ...(displayedVerb(plan) !== plan.verb && { displayedVerb: displayedVerb(plan) }),
-    ...(plan.customCommand && { customCommand: plan.customCommand.name }),
+    displayedVerb: displayedVerb(plan) === plan.verb ? undefined : displayedVerb(plan),
+    customCommand: plan.customCommand?.name,
     target: targetName(plan.target),
     node: plan.target.node,
     ...pick(plan, 'unit', 'units', 'commands', 'commandLines', 'quorum'),

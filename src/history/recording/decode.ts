@@ -19,6 +19,7 @@ import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { expectedTargets } from '../../model/topology/graph.ts';
 import { topologySchema } from '../../model/topology-schema.ts';
 import { FORMAT, VERSION } from './format.ts';
+import { migrateEvent, migrateFacts, migrateMemory, migrateObservation } from './migrate.ts';
 import {
   applyStoredRollouts,
   expectedMonotonicMs,
@@ -52,12 +53,14 @@ const headerSchema = z.object({
   ...zoneSchema.shape,
 });
 
-const eventsSchema = z.array(eventSchema);
+const eventsSchema = z.array(z.preprocess(migrateEvent, eventSchema));
+const storedMemorySchema = z.preprocess(migrateMemory, memorySchema);
+const storedObservationSchema = z.preprocess(migrateObservation, observationSchema);
 
 const initialStateSchema = z.object({
   atMs: z.number(),
-  facts: factsSchema,
-  memory: memorySchema,
+  facts: z.preprocess(migrateFacts, factsSchema),
+  memory: storedMemorySchema,
   events: eventsSchema,
   actions: z.array(actionSchema),
   rollouts: z.array(rolloutSchema),
@@ -197,12 +200,12 @@ const createObservationReader = (
     return { kind: 'units', node, snapshot: { ...previous, atMs, monotonicMs: nodeTimeMs } };
   };
   const decodeEntry = (entry: unknown): Observation => {
-    if (!Array.isArray(entry)) return validateShape(observationSchema, sanitiseJson(entry));
+    if (!Array.isArray(entry)) return validateShape(storedObservationSchema, sanitiseJson(entry));
     const [subject, delta] = entry as readonly unknown[];
     if (typeof subject !== 'string') throw new UnreadableRecording('an observation is about nothing');
     const value = sanitiseJson(applyRecordedDelta(lastBySubject.get(subject), delta));
     lastBySubject.set(subject, value);
-    return remember(validateShape(observationSchema, value));
+    return remember(validateShape(storedObservationSchema, value));
   };
   return ({ t: momentMs, r: resultRepeats, u: snapshotRepeats, o: otherEntries }) => {
     const repeats: Observation[] = [];
@@ -266,7 +269,7 @@ export const createFileDecoder = ([headerLine = '', stateLine = '']: readonly st
     /** Returns the previous evaluation for the moment that follows the last one read. */
     previousEvaluation: (): Cluster => ({
       ...emptyCluster,
-      memory: decodeMemory(validateShape(memorySchema, sanitiseJson(rawMemory))),
+      memory: decodeMemory(validateShape(storedMemorySchema, sanitiseJson(rawMemory))),
     }),
     /** Must be called for each moment, oldest first, because each is stored as a delta. */
     read: (line: string): DecodedMoment => {

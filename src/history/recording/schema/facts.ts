@@ -82,8 +82,8 @@ const incidentSchema = z.object({
   repairedMs: optionalNumber,
   readyMs: optionalNumber,
   leftovers: z.array(z.string()).optional(),
+  id: number,
   // Older recordings lack these.
-  id: number.default(0),
   causeIds: z.array(z.string()).default([]),
   isDown: z.boolean().default(false),
   outageEndMs: optionalNumber,
