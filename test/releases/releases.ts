@@ -33,7 +33,7 @@ export const jsonLinesOf = (text: string): readonly Json[] =>
     .map((line) => JSON.parse(line));
 
 /** The path of every field in a JSON value. The items of a list share one path. */
-export const fieldPaths = (value: unknown, path = ''): readonly string[] => {
+const fieldPaths = (value: unknown, path = ''): readonly string[] => {
   if (Array.isArray(value)) return value.flatMap((item) => fieldPaths(item, `${path}[]`));
   if (typeof value !== 'object' || value === null) return [];
   return Object.entries(value).flatMap(([name, inner]) =>

@@ -6,6 +6,7 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 import { expect, it } from 'vitest';
 import { loadConfig } from '../../src/config/load.ts';
 import { HEALTHY } from '../helpers/screen-text.ts';
+import { RELEASES_FOLDER } from '../releases/releases.ts';
 import { selectOnNode02, withoutLayout } from './act/helpers.ts';
 import { EXIT } from './harness/exit-codes.ts';
 import { simulate } from './harness/simulated.ts';
@@ -114,4 +115,13 @@ it('a report of the readable part of a recording says that it may be incomplete,
       /This report may be incomplete, because the recording is damaged.*FiberLB/su,
     ),
   });
+});
+
+it('a replay leaves the history of replicas alone', async () => {
+  const { open, stateHome } = simulate();
+  const [folder = ''] = globSync(join(RELEASES_FOLDER, '0.1.0/state/plasmatop/recordings/*/'));
+  const screen = await open(['replay', folder, '--speed', '10']);
+  await screen.until(/redis-server .*primary node03/u);
+  expect(await screen.stop()).toBe(0);
+  expect(globSync(join(stateHome, 'plasmatop/clusters/*'))).toEqual([]);
 });
