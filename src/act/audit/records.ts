@@ -15,6 +15,9 @@ import { splitInstanceId } from '../../model/resource-ref.ts';
 import { stepByName } from '../../model/topology/graph.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
 
+/** The version of the record format, which is written as the field `v`. */
+export const AUDIT_VERSION = 1;
+
 /** Who acts: the account, the account before sudo, and the origin of the login (`SSH_CONNECTION`). */
 export type Operator = { readonly name: string; readonly sudoUser?: string; readonly sshConnection?: string };
 
@@ -39,7 +42,7 @@ export const recordHeader = (id: string, cluster: string, nowMs: number, reason?
   ...(reason?.trim() && { reason }),
 });
 
-type ActionCommon = RecordCommon & {
+export type ActionCommon = RecordCommon & {
   readonly verb: Verb;
   /** The verb that the operator has read, if it differs: the rerun of a failed service is a restart. */
   readonly displayedVerb?: Verb;

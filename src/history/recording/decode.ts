@@ -19,6 +19,7 @@ import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { expectedTargets } from '../../model/topology/graph.ts';
 import { topologySchema } from '../../model/topology-schema.ts';
 import { FORMAT, VERSION } from './format.ts';
+import { migrateEvent, migrateFacts, migrateMemory, migrateObservation } from './migrate.ts';
 import {
   applyStoredRollouts,
   expectedMonotonicMs,
@@ -28,6 +29,7 @@ import {
 } from './moment.ts';
 import {
   applyRecordedDelta,
+  NewerRecording,
   parseRecordedLine,
   sanitiseJson,
   UnreadableRecording,
@@ -51,12 +53,14 @@ const headerSchema = z.object({
   ...zoneSchema.shape,
 });
 
-const eventsSchema = z.array(eventSchema);
+const eventsSchema = z.array(z.preprocess(migrateEvent, eventSchema));
+const storedMemorySchema = z.preprocess(migrateMemory, memorySchema);
+const storedObservationSchema = z.preprocess(migrateObservation, observationSchema);
 
 const initialStateSchema = z.object({
   atMs: z.number(),
-  facts: factsSchema,
-  memory: memorySchema,
+  facts: z.preprocess(migrateFacts, factsSchema),
+  memory: storedMemorySchema,
   events: eventsSchema,
   actions: z.array(actionSchema),
   rollouts: z.array(rolloutSchema),
@@ -88,9 +92,8 @@ const parseHeader = (line: string): unknown => {
   const { format, version } = (value ?? {}) as { readonly format?: unknown; readonly version?: unknown };
   if (format !== FORMAT) throw new UnreadableRecording('it is not a plasmatop recording');
   if (version !== VERSION) {
-    throw new UnreadableRecording(
-      'another version of plasmatop wrote it: read it with that version, or a newer one',
-    );
+    const message = 'another version of plasmatop wrote it: read it with that version, or a newer one';
+    throw Number(version) > VERSION ? new NewerRecording(message) : new UnreadableRecording(message);
   }
   return value;
 };
@@ -197,12 +200,12 @@ const createObservationReader = (
     return { kind: 'units', node, snapshot: { ...previous, atMs, monotonicMs: nodeTimeMs } };
   };
   const decodeEntry = (entry: unknown): Observation => {
-    if (!Array.isArray(entry)) return validateShape(observationSchema, sanitiseJson(entry));
+    if (!Array.isArray(entry)) return validateShape(storedObservationSchema, sanitiseJson(entry));
     const [subject, delta] = entry as readonly unknown[];
     if (typeof subject !== 'string') throw new UnreadableRecording('an observation is about nothing');
     const value = sanitiseJson(applyRecordedDelta(lastBySubject.get(subject), delta));
     lastBySubject.set(subject, value);
-    return remember(validateShape(observationSchema, value));
+    return remember(validateShape(storedObservationSchema, value));
   };
   return ({ t: momentMs, r: resultRepeats, u: snapshotRepeats, o: otherEntries }) => {
     const repeats: Observation[] = [];
@@ -266,7 +269,7 @@ export const createFileDecoder = ([headerLine = '', stateLine = '']: readonly st
     /** Returns the previous evaluation for the moment that follows the last one read. */
     previousEvaluation: (): Cluster => ({
       ...emptyCluster,
-      memory: decodeMemory(validateShape(memorySchema, sanitiseJson(rawMemory))),
+      memory: decodeMemory(validateShape(storedMemorySchema, sanitiseJson(rawMemory))),
     }),
     /** Must be called for each moment, oldest first, because each is stored as a delta. */
     read: (line: string): DecodedMoment => {
@@ -322,7 +325,8 @@ const EVENTS_MARKER = ',"e":[';
 /** The changes that were seen while a file was written, oldest first. */
 export function* changesIn(lines: readonly string[]): Generator<ClusterEvent> {
   for (const line of lines.slice(2)) {
-    if (!line.includes(EVENTS_MARKER)) continue;
+    // A line that does not begin with a time is damaged, and fails to be parsed.
+    if (!line.includes(EVENTS_MARKER) && TIME_PREFIX.test(line)) continue;
     const { e: rawEvents } = validateShape(momentSchema, parseRecordedLine(line));
     yield* validateShape(eventsSchema, sanitiseJson(rawEvents)).toReversed();
   }
