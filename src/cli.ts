@@ -132,7 +132,13 @@ process.stdout.on('error', (error: NodeJS.ErrnoException) => {
 // Errors of stderr are ignored: there is nowhere to report them.
 process.stderr.on('error', () => {});
 
-runArgs(process.argv.slice(2), { ...environment, version: PLASMATOP_VERSION, begin }).then((commandCode) => {
+const runCommand = async (): Promise<number> => {
+  // Temporal is an option of Node's build, which some distributors leave out.
+  if (!('Temporal' in globalThis)) await import('temporal-polyfill/global');
+  return runArgs(process.argv.slice(2), { ...environment, version: PLASMATOP_VERSION, begin });
+};
+
+runCommand().then((commandCode) => {
   const code = stopCode ?? commandCode;
   // Pipes are written asynchronously: exit once all output is written, or after a while if a full pipe is not read.
   process.stdout.write('', () => process.exit(code));

@@ -1,8 +1,10 @@
 /** Runs the built program against the demo, as a new user does. test/sim and test/e2e have the details of each step. */
 import { readdirSync } from 'node:fs';
+import { execa } from 'execa';
 import { expect, it } from 'vitest';
 import { confirmByName } from '../e2e/confirm.ts';
 import { runProgram } from '../e2e/demo-cluster.ts';
+import { program, repository } from '../e2e/driver.ts';
 import {
   createTestDirectory,
   expectNormalScreen,
@@ -19,6 +21,15 @@ it('the built program prints its version, and suggests the right command for a m
     exitCode: EXIT.usage,
     stderr: expect.stringContaining('status'),
   });
+});
+
+it('the built program reads times on a Node that was built without Temporal', async () => {
+  const recording = 'test/fixtures/first-boot';
+  const args = ['--no-harmony-temporal', program, 'report', recording, '--since', '2020-01-02 03:04'];
+  const { stdout } = await execa(process.execPath, args, { cwd: repository, env: { TZ: 'Europe/Berlin' } });
+  const native = await runProgram(args.slice(2), { env: { TZ: 'Europe/Berlin' } });
+  expect(native.exitCode).toBe(0);
+  expect(stdout).toBe(native.stdout);
 });
 
 it('the demo opens in colour, writes no state files, and restores the terminal on exit', async () => {
