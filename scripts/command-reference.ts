@@ -48,7 +48,7 @@ export const exitCodes: readonly Row[] = [
   ['2', 'down (status), failures (doctor), will not recover (wait), refused (actions)'],
   ['3', 'unknown (status, actions), a node could not be read (logs)'],
   ['64', 'wrong usage'],
-  ['66', 'cannot read a file (audit, replay, report)'],
+  ['66', 'cannot read a file (audit, replay, report), or succeeded although stored data cannot be read'],
   ['69', 'cannot listen on the address (metrics), no node could be read (discover)'],
   ['70', 'cannot run here: Node is too old, or plasmatop is not built'],
   ['73', 'the file exists, or cannot be written (discover, report)'],

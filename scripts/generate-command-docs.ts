@@ -15,9 +15,11 @@ const commandsOf = (uses: readonly Use[]): string => uses.map(({ command }) => c
 const flagItem = (name: string, uses: readonly Use[]): string => {
   const meanings = [...Map.groupBy(uses, ({ help }) => help)];
   if (meanings.length === 1) return `- \`${uses[0]?.flag}\` (*${commandsOf(uses)}*): ${uses[0]?.help}`;
-  return [`- \`${name}\``, ...meanings.map(([help, same]) => `  - *${commandsOf(same)}*: ${help}`)].join(
-    '\n',
-  );
+  const items = meanings.map(([help, same]) => {
+    const shortFlag = /^-\w\b/u.exec(same[0]?.flag ?? '')?.[0];
+    return `  - *${commandsOf(same)}*${shortFlag ? `, also as \`${shortFlag}\`` : ''}: ${help}`;
+  });
+  return [`- \`${name}\``, ...items].join('\n');
 };
 
 const flagList = (commands: readonly CommandReference[]): string => {
