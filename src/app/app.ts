@@ -209,7 +209,19 @@ export const createApp = (options: AppOptions): App => {
   const collectorMemories: CollectorMemories = new WeakMap();
   const caches = { knownRoutes, collectorMemories, seenLinesOn };
   const newSession = (): ClusterSession =>
-    createSession({ config, policy, store, inbox, connections, network, ...caches, clock, random, password });
+    createSession({
+      config,
+      policy,
+      store,
+      inbox,
+      connections,
+      network,
+      ...caches,
+      clock,
+      random,
+      password,
+      unreadable,
+    });
   let session = newSession();
   const unitsOn = (node: string) =>
     (store.getState().facts.units.get(node)?.units ?? []).map(({ unit }) => unit);

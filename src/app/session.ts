@@ -21,6 +21,7 @@ import type { SudoPassword } from '../act/run/sudo-password.ts';
 import type { Config } from '../config/types.ts';
 import type { CancelTimer, Clock } from '../lib/clock.ts';
 import { watchFiles } from '../lib/file-watch.ts';
+import type { UnreadableFiles } from '../lib/unreadable-data.ts';
 import type { Action, Plan } from '../model/action.ts';
 import { isAdHoc } from '../model/actions/custom-command.ts';
 import type { SudoMode } from '../model/actions/verbs.ts';
@@ -51,6 +52,7 @@ import { comparisonReadings } from './comparison-readings.ts';
 import { shouldCheckRights } from './polling.ts';
 import { createRecentActions } from './recent-actions.ts';
 import { replanWhileConfirming } from './replan.ts';
+import { retryAudit } from './retry-audit.ts';
 import { createWatch } from './watch.ts';
 import { writeMaintenance } from './write-maintenance.ts';
 
@@ -78,6 +80,7 @@ export type SessionOptions = {
   readonly random: () => number;
   /** Used only where sudo asks for a password. */
   readonly password: SudoPassword;
+  readonly unreadable?: UnreadableFiles;
 };
 
 export type ClusterSession = ReturnType<typeof createSession>;
@@ -96,6 +99,7 @@ export const createSession = ({
   clock,
   random,
   password,
+  unreadable,
 }: SessionOptions) => {
   const { topology, inventory, poll, ssh } = config;
   const { observe } = inbox;
@@ -337,6 +341,7 @@ export const createSession = ({
   };
 
   let stopWatchingAudit: (() => void) | undefined;
+  let stopRetryingAudit: (() => void) | undefined;
   /** Reads maintenance and failed attempts from the audit file into the facts, unless the session has stopped. */
   const observeAudit = async (): Promise<void> => {
     const observations = await readAuditFacts(config, clock.now(), onProblem, facts());
@@ -392,6 +397,7 @@ export const createSession = ({
         everyMs: AUDIT_POLL_MS,
         onChange,
       });
+      stopRetryingAudit = unreadable && retryAudit(unreadable, clock, () => observeAudit().then(inbox.flush));
       onChange();
     },
     /** Refreshes the inputs of these plans: the actions of other consoles, start conditions, and dependencies. */
@@ -431,6 +437,7 @@ export const createSession = ({
       cancelGateReading?.();
       stopWatchingAudit?.();
       stopWatchingAudit = undefined;
+      stopRetryingAudit?.();
       unresolvedWatch?.close();
       recentActions.close();
       otherConsoles?.close();

@@ -9,6 +9,7 @@ import { ACTION_OUTCOMES, ALL_VERBS } from '../model/actions/verbs.ts';
 import { pick } from '../model/collections.ts';
 import { alignColumns } from '../model/text/columns.ts';
 import { formatDateTime, formatTook } from '../model/text/durations.ts';
+import { plural } from '../model/text/phrases.ts';
 import { sanitiseLine } from '../model/text/sanitise.ts';
 import { type CommandContext, defineCommand, exitCode } from './command.ts';
 import {
@@ -85,10 +86,19 @@ export const auditJson = (entry: AuditEntry): string => {
   });
 };
 
-/** Reads the whole audit log. A missing file counts as empty. */
+/** Reads the whole audit log, and warns of the lines that a crash has cut off. A missing file counts as empty. */
 export const readEntries = (path: string, { stderr }: CommandContext): Promise<readonly AuditEntry[]> =>
   readFullAudit(path).then(
-    ({ entries }) => entries,
+    ({ entries, invalidLineCount, unreadableLine }) => {
+      // Damage gets its own sentence when the command ends.
+      if (invalidLineCount > 0 && unreadableLine === undefined) {
+        const [is, was] = invalidLineCount === 1 ? ['is', 'was'] : ['are', 'were'];
+        stderr.write(
+          `plasmatop: ${plural(invalidLineCount, 'line')} of the audit log ${is} not valid and ${was} skipped\n`,
+        );
+      }
+      return entries;
+    },
     () => {
       stderr.write(`plasmatop: no actions yet: ${path} does not exist\n`);
       return [];

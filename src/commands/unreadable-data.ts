@@ -1,5 +1,6 @@
 /** Tells the operator which stored data cannot be read, with one sentence for each kind of data. */
 
+import { ownerRemedy } from '../lib/state-folder.ts';
 import {
   collectUnreadable,
   STORED_DATA,
@@ -33,7 +34,12 @@ const describe = ({ data, path, fault }: UnreadableFile, otherFileCount: number)
     case 'inaccessible':
       return {
         problem: `${name} cannot be read (${fault.reason})`,
-        remedy: fault.remedy ?? `make readable or move away ${files}`,
+        remedy: fault.remedy ?? ownerRemedy(path) ?? `make readable or move away ${files}`,
+      };
+    case 'unused':
+      return {
+        problem: `what earlier runs have stored is not used, because ${fault.reason}`,
+        remedy: fault.remedy,
       };
   }
 };
@@ -50,6 +56,8 @@ const sentenceOf = ({ problem, remedy }: DataProblem): string => `${problem}: ${
 export type UnreadableData = UnreadableFiles & {
   readonly has: (data: StoredData) => boolean;
   readonly sentences: () => readonly string[];
+  /** Says that stored files are not used on purpose; undefined if there are none. */
+  readonly unusedSentence: () => string | undefined;
   /** Returns the problems that have not been printed, which the caller must then do. */
   readonly takeUnprinted: () => readonly DataProblem[];
   /** Prints the problems that have not been printed. */
@@ -62,18 +70,27 @@ export type UnreadableData = UnreadableFiles & {
 export const watchUnreadableData = (stderr: NodeJS.WritableStream): UnreadableData => {
   const files = collectUnreadable();
   const printedData = new Set<StoredData>();
+  let hasPrintedUnused = false;
+  const has = (data: StoredData): boolean => files.list().some((file) => file.data === data);
+  /** The files share their folder, so one sentence stands for all. */
+  const unusedProblems = (): readonly DataProblem[] => problemsOf(files.unused().slice(0, 1));
   const takeUnprinted = (): readonly DataProblem[] => {
+    // A fault that has passed is printed again if it returns.
+    for (const data of printedData) if (!has(data)) printedData.delete(data);
     const unprinted = files.list().filter(({ data }) => !printedData.has(data));
     for (const { data } of unprinted) printedData.add(data);
-    return problemsOf(unprinted);
+    const unused = hasPrintedUnused ? [] : unusedProblems();
+    hasPrintedUnused ||= unused.length > 0;
+    return [...unused, ...problemsOf(unprinted)];
   };
   const print = (): void => {
     for (const problem of takeUnprinted()) stderr.write(`plasmatop: ${sentenceOf(problem)}\n`);
   };
   return {
     ...files,
-    has: (data) => files.list().some((file) => file.data === data),
+    has,
     sentences: () => problemsOf(files.list()).map(sentenceOf),
+    unusedSentence: () => unusedProblems().map(sentenceOf)[0],
     takeUnprinted,
     print,
     printAtOnce: () => {

@@ -6,12 +6,12 @@ import { createHash } from 'node:crypto';
 import { readdirSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import * as z from 'zod';
-import { tryRead } from '../lib/try-read.ts';
+import { codeOf, reasonIn } from '../lib/error-code.ts';
 import { reportUnreadable } from '../lib/unreadable-data.ts';
 import { type ClusterNode, type Inventory, THIS_HOST } from '../model/inventory.ts';
 import { type Environment, statePath } from './paths.ts';
 import { type RouteSettings, sshRoutes } from './ssh-route.ts';
-import { jsonFormat, openStateFile, peekStateFile, type StateContent } from './state-file.ts';
+import { accessFault, jsonFormat, openStateFile, peekStateFile, type StateContent } from './state-file.ts';
 import type { Config } from './types.ts';
 
 /** The file `ID.nodes` in the recordings folder lists a cluster's node ids, and `name:NAME` if it has a set name. */
@@ -27,8 +27,14 @@ const FORMAT = jsonFormat('identity', z.array(z.string()));
 type StoredCluster = StateContent<readonly string[]> & { readonly path: string };
 
 const storedClustersIn = (directory: string): readonly StoredCluster[] => {
-  const fileNames = tryRead(() => readdirSync(directory).filter((name) => name.endsWith(NODES_SUFFIX)));
-  return (fileNames.ok ? fileNames.value.toSorted() : []).map((name) => {
+  let fileNames: readonly string[];
+  try {
+    fileNames = readdirSync(directory).filter((name) => name.endsWith(NODES_SUFFIX));
+  } catch (error) {
+    const isMissing = ['ENOENT', 'ENOTDIR'].includes(codeOf(error));
+    return isMissing ? [] : [{ path: directory, fault: accessFault(directory, reasonIn(error)) }];
+  }
+  return fileNames.toSorted().map((name) => {
     const path = join(directory, name);
     return { path, ...peekStateFile(path, FORMAT) };
   });

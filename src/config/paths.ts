@@ -1,5 +1,6 @@
 /** Determines where the configuration is searched for and where the audit and other state are stored. Reads no file. */
 import { dirname, isAbsolute, join, resolve } from 'node:path';
+import type { STATE_NAMES } from '../lib/state-folder.ts';
 
 export type Environment = {
   readonly env: Readonly<Record<string, string | undefined>>;
@@ -38,7 +39,5 @@ export const knownFolders = (environment: Environment): string[] =>
  * - `clusters` has one file for each cluster whose services were found.
  * - `recordings` has one folder for each cluster, named by its id.
  */
-export const statePath = (
-  { env, home }: Environment,
-  name: 'audit.jsonl' | 'trusted' | 'clusters' | 'recordings',
-): string => join(xdg(env.XDG_STATE_HOME, join(home, '.local', 'state')), 'plasmatop', name);
+export const statePath = ({ env, home }: Environment, name: (typeof STATE_NAMES)[number]): string =>
+  join(xdg(env.XDG_STATE_HOME, join(home, '.local', 'state')), 'plasmatop', name);

@@ -3,7 +3,7 @@
  * too, so the path is also safe to pass to ssh.
  */
 
-import { lstatSync, readlinkSync, type Stats, statSync } from 'node:fs';
+import { existsSync, lstatSync, readlinkSync, type Stats, statSync } from 'node:fs';
 import { dirname, isAbsolute, join } from 'node:path';
 import { checkReadable, type FileReadFailure, readText } from './read-text.ts';
 import type { Report } from './topology/parse-yaml.ts';
@@ -87,8 +87,8 @@ const walkPath = (path: string, owners: TrustedOwners): PermissionProblem | { re
     const componentPath = join(folder, components.shift() ?? '');
     const stats = lstatSync(componentPath, { throwIfNoEntry: false });
     if (stats === undefined) {
-      const folderProblem = writeAccessProblem(lstatSync(folder), folder, `the folder ${folder}`, owners);
-      return folderProblem === undefined ? { owners: accounts } : { fault: folderProblem.fault };
+      const parentProblem = writeAccessProblem(lstatSync(folder), folder, `the folder ${folder}`, owners);
+      return parentProblem === undefined ? { owners: accounts } : { fault: parentProblem.fault };
     }
     const fault = componentProblem(stats, componentPath, owners);
     if (fault !== undefined) return fault;
@@ -120,6 +120,13 @@ const checkPath = (
       fault: `its path cannot be checked (${error instanceof Error ? error.message : String(error)})`,
     };
   }
+};
+
+/** Returns why another account could change a folder, or the part of its path that exists. Never throws. */
+export const folderProblem = (folder: string): PermissionProblem | undefined => {
+  if (!existsSync(folder) && dirname(folder) !== folder) return folderProblem(dirname(folder));
+  const pathCheck = checkPath(folder, ONLY_SELF_AND_ROOT);
+  return 'fault' in pathCheck ? pathCheck : undefined;
 };
 
 export type SafeText = {

@@ -1,6 +1,7 @@
 /**
  * Reads and writes the files of the state folder. A missing file counts as a first run. A file that exists and cannot
  * be used is reported, and is never replaced: a backup or a newer version of plasmatop may still make use of it.
+ * In a folder that another account could change, nothing is read or written.
  */
 
 import { randomUUID } from 'node:crypto';
@@ -8,10 +9,11 @@ import { mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import type * as z from 'zod';
 import { reportWrite } from '../lib/full-disk.ts';
-import { isOutOfReach, type ReadFault, reportUnreadable, type StoredData } from '../lib/unreadable-data.ts';
+import { FOREIGN_FOLDER_REMEDY, isOutOfReach, OWN_FOLDER_REMEDY } from '../lib/state-folder.ts';
+import { type ReadFault, reportUnreadable, type StoredData } from '../lib/unreadable-data.ts';
 import { isJsonObject, parseJson } from '../model/json.ts';
 import { NO_SUCH_FILE, NOT_TEXT } from './read-text.ts';
-import { ONLY_SELF_AND_ROOT, readSafeText } from './safe-file.ts';
+import { folderProblem, ONLY_SELF_AND_ROOT, readSafeText } from './safe-file.ts';
 
 /** Neither field is set if the file does not exist. */
 export type StateContent<T> = { readonly value?: T; readonly fault?: ReadFault };
@@ -42,22 +44,45 @@ export const jsonFormat = <T>(
   encode: (value) => JSON.stringify(value),
 });
 
+/** Returns the fault of something in `folder` that has failed to be read, or undefined if that is a first run. */
+export const accessFault = (folder: string, reason: string, remedy?: string): ReadFault | undefined => {
+  if (isOutOfReach(folder)) return undefined;
+  const problem = folderProblem(folder);
+  if (problem === undefined) return { kind: 'inaccessible', reason, remedy };
+  return {
+    kind: 'unused',
+    reason: problem.fault,
+    remedy:
+      problem.remedy === undefined ? FOREIGN_FOLDER_REMEDY : `${problem.remedy}, or ${OWN_FOLDER_REMEDY}`,
+  };
+};
+
 /** Reads a file without reporting its fault, for a caller that does not know yet whether it needs the file. */
 export const peekStateFile = <T>(path: string, { maxKib, decode }: StateFormat<T>): StateContent<T> => {
   // The files decide which commands run, so no other account may be able to change them.
   const content = readSafeText(path, ONLY_SELF_AND_ROOT, maxKib);
   if ('text' in content) return decode(content.text);
-  if ('fault' in content)
-    return { fault: { kind: 'inaccessible', reason: content.fault, remedy: content.remedy } };
-  if (content.reason === NO_SUCH_FILE || isOutOfReach(path)) return {};
-  return { fault: content.reason === NOT_TEXT ? { kind: 'damaged' } : { kind: 'inaccessible', ...content } };
+  if ('fault' in content) return { fault: accessFault(dirname(path), content.fault, content.remedy) };
+  if (content.reason === NO_SUCH_FILE) return {};
+  return {
+    fault: content.reason === NOT_TEXT ? { kind: 'damaged' } : accessFault(dirname(path), content.reason),
+  };
+};
+
+/** Throws if the next run would not use a file at this path. */
+const refuseUnsafeFolder = (path: string): void => {
+  const problem = folderProblem(dirname(path));
+  if (problem !== undefined) throw new Error(`${path} is not used: ${problem.fault}`);
 };
 
 /** Replaces the file atomically, because another console may be reading it. Returns the error if that fails. */
 const replaceFile = (path: string, text: string): unknown => {
   const temporaryPath = `${path}.${randomUUID()}`;
   try {
+    refuseUnsafeFolder(path);
     mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
+    // In a folder like /tmp, another account may have created the missing part meanwhile.
+    refuseUnsafeFolder(path);
     try {
       writeFileSync(temporaryPath, text, { mode: 0o600, flag: 'wx' });
       renameSync(temporaryPath, path);
@@ -83,6 +108,7 @@ export const openStateFile = <T>(path: string, format: StateFormat<T>): StateFil
   const content = peekStateFile(path, format);
   if (content.fault !== undefined) reportUnreadable(format.data, path, content.fault);
   const save = (value: T): unknown => {
+    if (content.fault?.kind === 'unused') return new Error(`${path} is not used: ${content.fault.reason}`);
     const text = format.encode(value);
     // A value that could not be read back would make the file look damaged to the next run.
     if ((content.fault ?? format.decode(text).fault) !== undefined) return undefined;

@@ -2,11 +2,10 @@
 
 import type { Environment } from '../config/paths.ts';
 import { tryRead } from '../lib/try-read.ts';
-import { reportUnreadable } from '../lib/unreadable-data.ts';
 import type { DiscoveryResult } from './discovery-result.ts';
 import { withMemory } from './memory.ts';
 import { isBooting } from './settling.ts';
-import { discoveryStorePath, openDiscoveryStore } from './store.ts';
+import { openDiscoveryStore } from './store.ts';
 import { hasUnprobedServices, toDiscoveredTopology } from './to-topology.ts';
 
 /**
@@ -29,11 +28,10 @@ export const syncDiscoveryMemory = (
     return merged;
   });
   const { found, memory } = attempt.ok ? attempt.value : withMemory(discovery, undefined, nowMs);
-  // The memory is to blame only if the result is valid without it.
-  if (!attempt.ok && tryRead(() => toDiscoveredTopology(found)).ok)
-    reportUnreadable('services', discoveryStorePath(environment, clusterId), { kind: 'damaged' });
+  // An intact memory may conflict with what the cluster has become. It is then outdated, and a valid result replaces it.
+  const isValid = attempt.ok || tryRead(() => toDiscoveredTopology(found)).ok;
   const isComplete = !hasUnprobedServices(discovery) && !discovery.nodes.some(isBooting);
-  if (attempt.ok && isComplete && memory.services.length > 0) store.save(memory);
+  if (isValid && isComplete && memory.services.length > 0) store.save(memory);
   else if (content.lastResult !== undefined) store.save({ ...content, lastResult: undefined });
   return found;
 };

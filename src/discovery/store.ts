@@ -22,7 +22,7 @@ const FORMAT = jsonFormat('services', contentSchema, {
   version: memorySchema.shape.version.value,
 });
 
-export const discoveryStorePath = (environment: Environment, clusterId = ''): string =>
+const discoveryStorePath = (environment: Environment, clusterId = ''): string =>
   join(statePath(environment, 'clusters'), `${clusterId}.json`);
 
 /** Never throws. */

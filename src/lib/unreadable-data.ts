@@ -4,8 +4,6 @@
  */
 
 import { channel } from 'node:diagnostics_channel';
-import { existsSync } from 'node:fs';
-import { dirname } from 'node:path';
 
 /** All that plasmatop stores. `guardsActions`: the safety checks of actions rely on these data. */
 export const STORED_DATA = {
@@ -26,7 +24,12 @@ export type ReadFault =
   | { readonly kind: 'damaged'; readonly line?: number }
   | { readonly kind: 'newer' }
   /** `reason`: "permission denied". `remedy` replaces the general one. */
-  | { readonly kind: 'inaccessible'; readonly reason: string; readonly remedy?: string };
+  | { readonly kind: 'inaccessible'; readonly reason: string; readonly remedy?: string }
+  /**
+   * Another account could change the file's folder, so plasmatop runs without stored state, as on its first run. Nothing
+   * is lost, so the operator is told, but no command fails and no action needs the name.
+   */
+  | { readonly kind: 'unused'; readonly reason: string; readonly remedy: string };
 
 export type UnreadableFile = { readonly data: StoredData; readonly path: string; readonly fault: ReadFault };
 
@@ -35,16 +38,14 @@ const reports = channel('plasmatop:unreadable');
 export const reportUnreadable = (data: StoredData, path: string, fault: ReadFault): void =>
   reports.publish({ data, path, fault } satisfies UnreadableFile);
 
-/**
- * Whether this account cannot even see the folder of a file, as a service without access to its home directory cannot.
- * It has then stored nothing there, so nothing is missing.
- */
-export const isOutOfReach = (path: string): boolean => !existsSync(dirname(path));
-
 export type UnreadableFiles = Disposable & {
   /** Each file that was reported, once. A file stays listed after its repair, because its data were not loaded. */
   readonly list: () => readonly UnreadableFile[];
-  /** Calls back soon after a further file was reported. Returns the function that stops this. */
+  /** The files that are not used on purpose, which `list` leaves out. */
+  readonly unused: () => readonly UnreadableFile[];
+  /** Takes a file off the list, once its data have been loaded after all. */
+  readonly forget: (path: string) => void;
+  /** Calls back soon after the files have changed. Returns the function that stops this. */
   readonly subscribe: (listener: () => void) => () => void;
 };
 
@@ -52,18 +53,24 @@ export type UnreadableFiles = Disposable & {
 export const collectUnreadable = (): UnreadableFiles => {
   const files = new Map<string, UnreadableFile>();
   const listeners = new Set<() => void>();
+  // The reader may have been called by a listener, or in the middle of a change of the store.
+  const notifySoon = (): void =>
+    queueMicrotask(() => {
+      for (const listener of listeners) listener();
+    });
   const onReport = (message: unknown): void => {
     const file = message as UnreadableFile;
     if (files.has(file.path)) return;
     files.set(file.path, file);
-    // The reader may have been called by a listener, or in the middle of a change of the store.
-    queueMicrotask(() => {
-      for (const listener of listeners) listener();
-    });
+    notifySoon();
   };
   reports.subscribe(onReport);
   return {
-    list: () => [...files.values()],
+    list: () => [...files.values()].filter(({ fault }) => fault.kind !== 'unused'),
+    unused: () => [...files.values()].filter(({ fault }) => fault.kind === 'unused'),
+    forget: (path) => {
+      if (files.delete(path)) notifySoon();
+    },
     subscribe: (listener) => {
       listeners.add(listener);
       return () => void listeners.delete(listener);

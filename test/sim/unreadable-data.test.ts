@@ -1,6 +1,14 @@
 /** Tests what the commands and the console do with stored data that are damaged, or from a newer version. */
 
-import { appendFileSync, globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  chmodSync,
+  globSync,
+  mkdirSync,
+  readFileSync,
+  rmdirSync,
+  writeFileSync,
+} from 'node:fs';
 import { dirname, join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { expect, it } from 'vitest';
@@ -53,12 +61,35 @@ it('the console opens, keeps saying what it cannot read, and asks for the name b
   expect(await screen.stop()).toBe(EXIT.noInput);
 });
 
+it('a state folder that others may change gets one warning, and fails neither status nor a plain yes', async () => {
+  const { run, stateHome } = withDamagedHistory();
+  chmodSync(stateHome, 0o777);
+  const stderr = `plasmatop: what earlier runs have stored is not used, because everybody may write to the folder ${stateHome}: chmod o-w ${stateHome}, or set XDG_STATE_HOME to a folder of your own`;
+  expect(await run('status')).toMatchObject({ exitCode: 0, stderr });
+  expect(await run('restart', 'fiberlb@node02', '--yes')).toMatchObject({ exitCode: 0, stderr });
+});
+
+it('the console ends its alarm when a file of the audit log no longer fails to be read', async () => {
+  const { open, directory } = simulate({ speed: 10 });
+  const path = join(directory, 'audit.jsonl.1');
+  mkdirSync(path);
+  const screen = await open([]);
+  await screen.until('UNREADABLE DATA');
+  rmdirSync(path);
+  writeFileSync(path, '');
+  await screen.until(/^(?!.*UNREADABLE DATA)/su);
+  expect(await screen.stop()).toBe(0);
+});
+
 it('a torn record of the audit log is no alarm, but a damaged one fails each reader and a plain yes', async () => {
   const { run, directory } = simulate({ speed: 10 });
   const path = join(directory, 'audit.jsonl');
   writeFileSync(path, '{"v":1,"phase":"int', { mode: 0o600 });
   expect(await run('restart', 'fiberlb@node02', '--yes')).toMatchObject({ exitCode: 0, stderr: '' });
-  expect(await run('audit')).toMatchObject({ exitCode: 0, stderr: '' });
+  expect(await run('audit')).toMatchObject({
+    exitCode: 0,
+    stderr: 'plasmatop: 1 line of the audit log is not valid and was skipped',
+  });
 
   appendFileSync(path, 'nonsense\n');
   const stderr = `plasmatop: the audit log ${DAMAGED}: repair or remove line 4 of ${path}`;

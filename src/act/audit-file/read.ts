@@ -4,7 +4,8 @@ import { basename, dirname, extname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { gunzip } from 'node:zlib';
 import { codeOf, reasonIn } from '../../lib/error-code.ts';
-import { isOutOfReach, reportUnreadable } from '../../lib/unreadable-data.ts';
+import { isOutOfReach } from '../../lib/state-folder.ts';
+import { reportUnreadable } from '../../lib/unreadable-data.ts';
 import { type ParsedAudit, readAudit } from '../audit/read.ts';
 
 const decompress = promisify(gunzip);
@@ -50,6 +51,13 @@ const listAuditFiles = async (file: string): Promise<readonly AuditFile[]> => {
   return files;
 };
 
+/**
+ * Whether logrotate may still be writing this compressed file, whose source then has its records. Such a file is read if
+ * it can be, because plasmatop's own rotation may have given the source's name to newer records.
+ */
+const mayBeHalfWritten = (path: string, files: readonly AuditFile[]): boolean =>
+  files.some((source) => `${source.path}.gz` === path);
+
 /** Resolves with the file's text; undefined if a rotation has moved or deleted the file since it was listed. */
 const readIfUnmoved = async ({ path, ino }: Pick<AuditFile, 'path' | 'ino'>): Promise<string | undefined> => {
   const handle = await open(path, 'r').catch((error: unknown) => {
@@ -85,8 +93,14 @@ const lineNumberIn = async (path: string, line: string): Promise<number | undefi
 };
 
 /** Parses the lines of these files, which come oldest first, and reports the first line that cannot be read. */
-const parseFiles = async (files: readonly FileLines[]): Promise<ParsedAudit> => {
-  const audit = readAudit(files.flatMap(({ lines }) => lines));
+const parseFiles = async (
+  files: readonly FileLines[],
+  isOmitted?: (line: string) => boolean,
+): Promise<ParsedAudit> => {
+  const audit = readAudit(
+    files.flatMap(({ lines }) => lines),
+    isOmitted,
+  );
   if (audit.unreadableLine === undefined) return audit;
   const { text, kind } = audit.unreadableLine;
   const { path = '' } = files.find(({ lines }) => lines.includes(text)) ?? {};
@@ -111,10 +125,12 @@ const inOrder = (files: readonly FileText[]): readonly FileLines[] =>
 export const readFullAudit = async (file: string): Promise<ParsedAudit> => {
   const contents = new Map<number, FileText>();
   for (let tries = 0; tries < MAX_ATTEMPTS; tries += 1) {
-    const unreadFiles = (await listAuditFiles(file)).filter(({ ino }) => !contents.has(ino));
+    const listedFiles = await listAuditFiles(file);
+    const unreadFiles = listedFiles.filter(({ ino }) => !contents.has(ino));
     if (unreadFiles.length === 0) break;
     for (const { path, ino } of unreadFiles) {
       const text = await readIfUnmoved({ path, ino }).catch((error: unknown) => {
+        if (mayBeHalfWritten(path, listedFiles)) return undefined;
         reportFailedRead(path, error);
         return '';
       });
@@ -168,8 +184,9 @@ export const readAuditSince = async (
   sinceMs: number,
   maxBytes = DEFAULT_MAX_BYTES,
 ): Promise<ParsedAudit & { readonly problem?: string; readonly isReported?: true }> => {
+  const listedFiles = await listAuditFiles(file);
   // Rotation keeps a file's modification time, which is the time of its last record.
-  const rotatedFiles = (await listAuditFiles(file))
+  const rotatedFiles = listedFiles
     .filter(({ path, mtimeMs }) => path !== file && mtimeMs >= sinceMs)
     .toSorted((one, other) => other.mtimeMs - one.mtimeMs);
   const files: FileLines[] = [];
@@ -179,24 +196,31 @@ export const readAuditSince = async (
   const isOld = (line: string): boolean => Date.parse(/"ts":"([^"]*)"/u.exec(line)?.[1] ?? '') < sinceMs;
   for (const path of [file, ...rotatedFiles.map((one) => one.path)]) {
     const text = await readTail(path, remainingBytes).catch((error: unknown) => {
-      if (['ENOENT', 'ENOTDIR'].includes(codeOf(error))) return '';
+      if (['ENOENT', 'ENOTDIR'].includes(codeOf(error)) || mayBeHalfWritten(path, listedFiles)) return '';
       problem = `${path} cannot be read (${codeOf(error)})`;
-      if (isOutOfReach(path)) return '';
+      // A file that is too large for the console is intact.
+      if (isOutOfReach(path) || codeOf(error) === 'ERR_BUFFER_TOO_LARGE') return '';
       reportFailedRead(path, error);
       isReported = true;
       return '';
     });
     const lines = text.split('\n');
-    const recentLines = lines.filter((line) => !isOld(line));
-    files.unshift({ path, lines: recentLines });
+    files.unshift({ path, lines });
     remainingBytes -= Buffer.byteLength(text);
-    if (recentLines.length < lines.length) break;
+    if (lines.some(isOld)) break;
     // A tail lacks its first line, so `remainingBytes` never quite reaches 0. A small rest counts as used up.
     if (remainingBytes < maxBytes / 32)
-      return { ...(await parseFiles(files)), problem: 'the audit is too long' };
+      return { ...(await parseFiles(files, isOld)), problem: 'the audit is too long' };
   }
-  return { ...(await parseFiles(files)), problem, isReported };
+  return { ...(await parseFiles(files, isOld)), problem, isReported };
 };
+
+/** Whether a file that has failed to be read no longer does, or is gone. Its lines are not checked. Never rejects. */
+export const hasRecovered = (path: string): Promise<boolean> =>
+  readTail(path, RECENT_BYTES).then(
+    () => true,
+    (error: unknown) => codeOf(error) === 'ENOENT',
+  );
 
 /** Reads the newest records, 1 MiB at most. Never rejects. */
 export const readRecentAudit = (file: string): Promise<ParsedAudit> => readAuditSince(file, 0, RECENT_BYTES);

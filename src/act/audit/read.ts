@@ -139,12 +139,18 @@ export type ParsedAudit = {
   readonly entries: readonly AuditEntry[];
   /** The number of invalid lines, which were cut off by a crash or a full disk, or written by another program. */
   readonly invalidLineCount: number;
-  /** The first invalid line that was not only cut off. */
+  /** The first line that a crash does not explain: it was not only cut off, or the next record was cut off too. */
   readonly unreadableLine?: UnreadableLine;
 };
 
-/** Pairs the records of `lines`, which come oldest first. An end without its intent becomes an entry of its own. */
-export const readAudit = (lines: Iterable<string>): ParsedAudit => {
+/**
+ * Pairs the records of `lines`, which come oldest first. An end without its intent becomes an entry of its own. The
+ * lines for which `isOmitted` is true are not parsed.
+ */
+export const readAudit = (
+  lines: Iterable<string>,
+  isOmitted: (line: string) => boolean = () => false,
+): ParsedAudit => {
   const entries = new Map<string, AuditEntry>();
   let invalidLineCount = 0;
   let unreadableLine: UnreadableLine | undefined;
@@ -164,14 +170,22 @@ export const readAudit = (lines: Iterable<string>): ParsedAudit => {
     } else return false;
     return true;
   };
+  /** The invalid line that no record has followed yet. */
+  let tornLine: string | undefined;
   for (const line of lines) {
-    if (line.trim() === '' || addRecord(line)) continue;
+    if (line.trim() === '') continue;
+    if (isOmitted(line) || addRecord(line)) {
+      tornLine = undefined;
+      continue;
+    }
     invalidLineCount += 1;
     const recordStart = line.lastIndexOf(RECORD_START);
     const rest = recordStart > 0 && addRecord(line.slice(recordStart)) ? line.slice(0, recordStart) : line;
     if (isFromNewerVersion(rest)) unreadableLine ??= { text: line, kind: 'newer' };
     else if (!isTorn(rest) || parseJson(rest) !== undefined)
       unreadableLine ??= { text: line, kind: 'damaged' };
+    else if (tornLine !== undefined) unreadableLine ??= { text: tornLine, kind: 'damaged' };
+    tornLine = rest === line ? line : undefined;
   }
   return {
     entries: [...entries.values()].toSorted((one, other) => one.atMs - other.atMs),

@@ -5,6 +5,7 @@
  */
 import { basename } from 'node:path';
 import { codeOf, reasonIn } from '../../lib/error-code.ts';
+import { isOutOfReach } from '../../lib/state-folder.ts';
 import { type ReadFault, reportUnreadable } from '../../lib/unreadable-data.ts';
 import type { ClusterEvent } from '../../model/cluster.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
@@ -16,6 +17,7 @@ import { momentsOf } from './play.ts';
 import {
   type FileSummaryCache,
   filesIn,
+  MAX_LOST_MS,
   readRecordingLines,
   type Span,
   spansOf,
@@ -70,9 +72,6 @@ const faultOf = (error: unknown): ReadFault => {
   return codeOf(error) === '' ? { kind: 'damaged' } : { kind: 'inaccessible', reason: reasonIn(error) };
 };
 
-/** An unfinished file that ends this long before its console's next one has lost moments. */
-const MAX_LOST_MS = 10_000;
-
 export type OpenOptions = {
   /** A cache that makes it faster to open the same files again. */
   readonly cache?: FileSummaryCache;
@@ -101,6 +100,7 @@ export const openRecording = async (
   };
   const listFiles = (path: string): Promise<readonly string[]> =>
     filesIn(path).catch((error: unknown) => {
+      if (isOutOfReach(path)) throw new EmptyRecording(reasonIn(error));
       reportProblem(path, error);
       throw error;
     });

@@ -26,6 +26,10 @@ type Lines = {
 const HEADER_LINES = 2;
 /** A gzip file ends with the size of its content, in this many bytes. */
 const SIZE_BYTES = 4;
+/** After a power cut, a file system may show zeros in place of the last writes. More of them have erased older ones. */
+const MAX_UNWRITTEN_BYTES = 64 * 1024;
+/** An unfinished file that ends this long before a later one of its console has lost more than a crash explains. */
+export const MAX_LOST_MS = 10_000;
 
 /** Unpacks a file, which may be truncated, damaged or foreign. Never rejects. */
 export const readRecordingLines = async (path: string): Promise<Lines> => {
@@ -36,13 +40,15 @@ export const readRecordingLines = async (path: string): Promise<Lines> => {
   try {
     const bytes = await readFile(path);
     const gunzip = createGunzip({ finishFlush: constants.Z_SYNC_FLUSH, chunkSize: CHUNK_BYTES });
-    // After a power cut, a file system may show zeros in place of the last writes.
-    gunzip.end(bytes.subarray(0, bytes.findLastIndex((byte) => byte !== 0) + 1));
+    const writtenBytes = bytes.findLastIndex((byte) => byte !== 0) + 1;
+    gunzip.end(bytes.subarray(0, writtenBytes));
     for await (const chunk of gunzip) {
       chunks.push(chunk as Buffer);
       size += (chunk as Buffer).length;
       if (size > MAX_FILE_BYTES) throw new UnreadableRecording('it is too large');
     }
+    if (bytes.length - writtenBytes > MAX_UNWRITTEN_BYTES)
+      throw new UnreadableRecording('it was overwritten with zeros');
     isUnfinished = size === 0 || bytes.readUInt32LE(bytes.length - SIZE_BYTES) !== size;
   } catch (cause) {
     error = codeOf(cause).startsWith('Z_')
@@ -74,7 +80,11 @@ export type Span = {
 };
 
 /** The owner and the end time of a console's files, as read from its last one. */
-type FileSummary = ReturnType<typeof ownerOf> & { readonly size: number; readonly endMs: number };
+type FileSummary = ReturnType<typeof ownerOf> & {
+  readonly size: number;
+  readonly endMs: number;
+  readonly isUnfinished: boolean;
+};
 
 /**
  * Caches the summary of each console's last file, by path. A host with many operators has hundreds of such files, and
@@ -83,7 +93,9 @@ type FileSummary = ReturnType<typeof ownerOf> & { readonly size: number; readonl
 export type FileSummaryCache = Map<string, FileSummary>;
 
 /** One console, and its files in the order in which it wrote them. */
-export type Writer = Omit<FileSummary, 'size'> & { readonly files: readonly RecordingFile[] };
+export type Writer = Omit<FileSummary, 'size' | 'isUnfinished'> & {
+  readonly files: readonly RecordingFile[];
+};
 
 const summariseFile = async (
   { path, startMs }: RecordingFile,
@@ -92,9 +104,9 @@ const summariseFile = async (
   const { size } = await stat(path);
   const cached = cache.get(path);
   if (cached?.size === size) return cached;
-  const { lines, error } = await readRecordingLines(path);
+  const { lines, error, isUnfinished } = await readRecordingLines(path);
   if (lines.length === 0) throw error ?? new EmptyRecording('it is empty');
-  const summary = { ...ownerOf(lines), size, endMs: timesIn(lines).at(-1) ?? startMs };
+  const summary = { ...ownerOf(lines), size, isUnfinished, endMs: timesIn(lines).at(-1) ?? startMs };
   cache.set(path, summary);
   return summary;
 };
@@ -108,13 +120,19 @@ export const writersOf = async (
   const writers: Writer[] = [];
   for (const writerFiles of Map.groupBy(recordedFiles(paths), ({ writer }) => writer).values()) {
     const sortedFiles = writerFiles.toSorted((one, other) => one.number - other.number);
-    // Usually the last file is readable. It is empty if the console was killed just after creating it.
+    const lastStartMs = sortedFiles.at(-1)?.startMs ?? 0;
+    const hasLostMoments = (endMs: number): boolean => lastStartMs - endMs > MAX_LOST_MS;
+    // Usually the last file is readable. A crash leaves empty only the files that were begun just before it.
     for (let lastFile = sortedFiles.at(-1); lastFile !== undefined; lastFile = sortedFiles.at(-1)) {
       try {
-        writers.push({ ...(await summariseFile(lastFile, cache)), files: sortedFiles });
+        const summary = await summariseFile(lastFile, cache);
+        writers.push({ ...summary, files: sortedFiles });
+        if (summary.isUnfinished && hasLostMoments(summary.endMs))
+          reportProblem(lastFile.path, new UnreadableRecording('its end is missing'));
         break;
       } catch (error) {
-        reportProblem(lastFile.path, error);
+        const wasEmptied = error instanceof EmptyRecording && hasLostMoments(lastFile.startMs);
+        reportProblem(lastFile.path, wasEmptied ? new UnreadableRecording('its content is missing') : error);
         sortedFiles.pop();
       }
     }

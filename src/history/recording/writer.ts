@@ -56,7 +56,10 @@ type FullDiskState = {
 /** Creates a recorder that writes nothing before the first moment. */
 export const createRecorder = (options: RecorderOptions) => {
   const { directory, limits, clock, pid, onStopped, onNotice } = options;
-  const writer = `${pid}-${Math.floor(clock.now()).toString(36)}`;
+  const recorderId = `${pid}-${Math.floor(clock.now()).toString(36)}`;
+  /** Only a writer's last file may be unfinished, so each file that a full disk cuts off ends its writer. */
+  let writer = recorderId;
+  let failedFileCount = 0;
   let lastFileNumber = Promise.resolve(0);
   let file: OpenFile | undefined;
   let isStopped = false;
@@ -118,7 +121,7 @@ export const createRecorder = (options: RecorderOptions) => {
     if (file !== undefined) {
       if (clock.now() - file.startMs < DISK_CHECK_MS) return false;
       if (fullDisk.isWaiting) onNotice('there is space again: recording continues');
-      reportWrite(directory, writer);
+      reportWrite(directory, recorderId);
       fullDisk = undefined;
       return false;
     }
@@ -145,7 +148,9 @@ export const createRecorder = (options: RecorderOptions) => {
       await pipeline(newFile.gzip, stream);
     } catch (error) {
       if (!isFullDisk(error)) return stop(reasonIn(error));
-      reportWrite(directory, writer, error);
+      reportWrite(directory, recorderId, error);
+      failedFileCount += 1;
+      writer = `${recorderId}-${failedFileCount}`;
       if (file === newFile) file = undefined;
       if (newFile.stream?.bytesWritten === 0) await remove(path);
       if (!isStopped) await makeRoom().catch((reason: unknown) => stop(reasonIn(reason)));

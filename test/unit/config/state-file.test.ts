@@ -1,14 +1,27 @@
 /** Tests that no file of the state folder is taken for empty, or is replaced, while it cannot be read. */
 
-import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  chownSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { saveClusterIdentity } from '../../../src/config/identity.ts';
 import { loadConfig } from '../../../src/config/load.ts';
 import { readServiceHistory, saveServiceHistory } from '../../../src/config/service-history.ts';
 import { recordTrust } from '../../../src/config/trust.ts';
 import type { Config } from '../../../src/config/types.ts';
 import { forgetRejections } from '../../../src/discovery/rejections.ts';
+import { isNothingRecorded, openRecording } from '../../../src/history/recording/reader.ts';
+import { ownerRemedy } from '../../../src/lib/state-folder.ts';
 import { collectUnreadable } from '../../../src/lib/unreadable-data.ts';
 import type { ClusterHealth } from '../../../src/model/cluster.ts';
 import { newStateHome } from '../../helpers/state-home.ts';
@@ -69,6 +82,71 @@ it('a history that others may change is reported with its remedy, and is neither
   expect(readServiceHistory(config)).toEqual([]);
   expect(unreadable.list()).toMatchObject([{ fault: { kind: 'inaccessible', remedy: `chmod o-w ${path}` } }]);
   expect(readFileSync(path, 'utf8')).toBe('[{"name":"etcd"}]');
+});
+
+const isRoot = process.getuid?.() === 0;
+const OTHER_ID = 65_534;
+
+describe.for<[string, (home: string) => void, string]>([
+  ['everybody may write to', (home) => chmodSync(home, 0o777), 'chmod o-w'],
+  ['belongs to another user', (home) => chownSync(home, OTHER_ID, OTHER_ID), 'sudo -H'],
+])('a state home that %s', ([, makeUnsafe, remedy]) => {
+  const test = it.skipIf(remedy === 'sudo -H' && !isRoot);
+
+  test('gets no files', () => {
+    const home = newStateHome();
+    makeUnsafe(home);
+    saveServiceHistory(configOf(home), REDIS_GROUP);
+    expect(readdirSync(join(home, 'plasmatop'))).toEqual([]);
+  });
+
+  test('has files that are neither used, replaced nor called unreadable', () => {
+    const home = newStateHome();
+    saveClusterIdentity(configOf(home));
+    const path = write(configOf(home).record.historyFile, '[{"name":"etcd"}]');
+    makeUnsafe(home);
+    using unreadable = collectUnreadable();
+    const config = configOf(home);
+    saveServiceHistory(config, REDIS_GROUP);
+    expect([readServiceHistory(config), unreadable.list()]).toEqual([[], []]);
+    expect(unreadable.unused()).toContainEqual(
+      expect.objectContaining({
+        path,
+        fault: expect.objectContaining({ remedy: expect.stringContaining(remedy) }),
+      }),
+    );
+    expect(readFileSync(path, 'utf8')).toBe('[{"name":"etcd"}]');
+  });
+});
+
+it.each([
+  ['state home is a first run', '.', []],
+  ['folder in the state home is reported', 'plasmatop', ['identity', 'history', 'recording']],
+])('a locked %s', async (_, lockedName, reported) => {
+  const parent = mkdtempSync(join(tmpdir(), 'pt-locked-'));
+  onTestFinished(() => rmSync(parent, { recursive: true }));
+  const home = join(parent, 'state');
+  mkdirSync(join(home, 'plasmatop'), { recursive: true });
+  for (const folder of [parent, home]) chmodSync(folder, 0o755);
+  const load = () => loadConfig({ ...environmentIn(parent), env: { XDG_STATE_HOME: home }, nodes: 'a' });
+  // The first load reads the program's own files, which another user may be unable to.
+  load();
+  chmodSync(join(home, lockedName), 0);
+  using unreadable = collectUnreadable();
+  // Root can enter any folder.
+  if (isRoot) process.seteuid?.(OTHER_ID);
+  try {
+    const loaded = load();
+    if (!loaded.ok) throw new Error('the configuration is invalid');
+    const { record } = loaded.config;
+    readServiceHistory({ record });
+    expect(await openRecording([record.directory]).catch(isNothingRecorded)).toBe(reported.length === 0);
+    expect(unreadable.list().map(({ data }) => data)).toEqual(reported);
+    if (isRoot && reported.length > 0) expect(ownerRemedy(record.historyFile)).toContain('sudo chown -R');
+  } finally {
+    if (isRoot) process.seteuid?.(0);
+    chmodSync(join(home, lockedName), 0o700);
+  }
 });
 
 it('the history keeps the fields that a later version has added', () => {

@@ -155,6 +155,23 @@ it.each([
   },
 );
 
+it('refreshes an intact memory that conflicts with the cluster, and does not report it', () => {
+  const { run, file } = afterHealthyRun();
+  const saved = memorySchema.parse(JSON.parse(readFileSync(file, 'utf8')));
+  // Two remembered services on a silent node have the same name.
+  const twins = ['one', 'two'].map((id) => ({
+    ...saved.services[0],
+    id,
+    name: 'twin',
+    unit: `${id}.service`,
+  }));
+  writeFileSync(file, JSON.stringify({ ...saved, services: twins }));
+  using unreadable = collectUnreadable();
+  expect(run(discover(undefined, [twins[0]?.nodes?.[0]?.node ?? ''])).service('patroni')).toBeDefined();
+  expect(unreadable.list()).toEqual([]);
+  expect(readFileSync(file, 'utf8')).not.toContain('twin');
+});
+
 it('keeps the checks of a unit that is active, but listens nowhere', () => {
   const { run } = afterHealthyRun();
   const runWithoutListeners = () =>

@@ -318,6 +318,26 @@ describe('a damaged or foreign recording file', () => {
     expect(unreadable.list()).toEqual([{ data: 'recording', path, fault: { kind: 'damaged' } }]);
   });
 
+  const zeroed = (bytes: Buffer): Buffer => Buffer.alloc(bytes.length);
+  test.each<[string, readonly ((bytes: Buffer) => Buffer)[], readonly number[]]>([
+    ['two zeroed files', [zeroed, zeroed], [1]],
+    ['a cut file before an empty one', [(bytes) => bytes.subarray(0, -40), zeroed], [1]],
+    ['more zeros than a power cut leaves', [(bytes) => bytes, () => Buffer.alloc(100_000)], [2]],
+    ['one zeroed file', [(bytes) => bytes, zeroed], []],
+  ])('the end of a recording is damaged unless a crash explains it: %s', async (_, damages, damagedFiles) => {
+    const { poll, close } = openConsole();
+    for (let minute = 0; minute < 12; minute += 1) poll([], 60_000);
+    await close();
+    const paths = files().map((name) => join(directory, name));
+    for (const [index, damage] of damages.entries()) {
+      const path = paths[index + 1] ?? '';
+      writeFileSync(path, damage(readFileSync(path)));
+    }
+    using unreadable = collectUnreadable();
+    await toArray((await openRecording([directory])).changes());
+    expect(unreadable.list().map(({ path }) => paths.indexOf(path))).toEqual(damagedFiles);
+  });
+
   test('control characters in a recording file are replaced when the file is read', async () => {
     const { path, lines } = await record();
     writeRecording(

@@ -65,6 +65,34 @@ test('recording pauses on a full disk if nothing can be deleted, and resumes whe
   expect((await openRecording([directory])).toMs).toBeGreaterThan(START_MS);
 });
 
+test('a file that a full disk has cut off is no damage after recording has resumed', async (context) => {
+  const directory = mountSmallDisk();
+  if (directory === undefined) return context.skip('only root can mount a small disk');
+  const { poll, close, notices } = recordingConsole({ directory });
+  poll();
+  await expect.poll(() => openRecording([directory]).catch(() => undefined)).toBeDefined();
+  const filler = fillDisk(directory);
+  const pollUntilNotices = (count: number): Promise<void> =>
+    expect
+      .poll(
+        () => {
+          poll(['iam@node01']);
+          poll();
+          return notices;
+        },
+        { interval: 5 },
+      )
+      .toHaveLength(count);
+  await pollUntilNotices(1);
+  poll([], 60_000);
+  rmSync(filler);
+  await pollUntilNotices(2);
+  await close();
+  const recording = await openRecording([directory]);
+  await Array.fromAsync(recording.changes());
+  expect(recording.problems).toEqual([]);
+});
+
 test('a read-only disk is named as the reason why nothing is recorded', async (context) => {
   const directory = mountSmallDisk('ro');
   if (directory === undefined) return context.skip('only root can mount a small disk');

@@ -121,7 +121,12 @@ describe('the audit reader', () => {
       `${start}\0\0\0`,
       `${start}${line}`,
     ]);
-    expect(readAudit(tornLines).unreadableLine).toBeUndefined();
+    expect(readAudit(tornLines.flatMap((torn) => ['', torn, '', line])).unreadableLine).toBeUndefined();
+  });
+
+  it('records that were cut off one after the other are damage', () => {
+    const lines = [intentLine('a', T1).slice(0, 60), '', intentLine('b', T2).slice(0, 60)];
+    expect(readAudit(lines).unreadableLine).toEqual({ kind: 'damaged', text: lines[0] });
   });
 
   it.each([
