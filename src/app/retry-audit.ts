@@ -17,7 +17,7 @@ const mayPass = ({ data, fault }: UnreadableFile): boolean =>
   (fault.kind === 'inaccessible' || (fault.kind === 'damaged' && fault.line === undefined));
 
 /** Forgets the files that can be read again, but only after `reload` has loaded the facts that were missing. */
-const retry = async (unreadable: UnreadableFiles, reload: () => Promise<void>): Promise<void> => {
+const retry = async (unreadable: UnreadableFiles, reload: () => Promise<unknown>): Promise<void> => {
   const recoveredPaths: string[] = [];
   for (const { path } of unreadable.list().filter(mayPass))
     if (await hasRecovered(path)) recoveredPaths.push(path);
@@ -32,7 +32,7 @@ const retry = async (unreadable: UnreadableFiles, reload: () => Promise<void>): 
 export const retryAudit = (
   unreadable: UnreadableFiles,
   clock: Pick<Clock, 'every'>,
-  reload: () => Promise<void>,
+  reload: () => Promise<unknown>,
 ): CancelTimer => {
   let isRetrying = false;
   return clock.every(RETRY_MS, () => {

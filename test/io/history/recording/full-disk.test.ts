@@ -68,7 +68,8 @@ test('recording pauses on a full disk if nothing can be deleted, and resumes whe
 test('a file that a full disk has cut off is no damage after recording has resumed', async (context) => {
   const directory = mountSmallDisk();
   if (directory === undefined) return context.skip('only root can mount a small disk');
-  const { poll, close, notices } = recordingConsole({ directory });
+  // By any other clock, the file would look old enough to be deleted.
+  const { poll, close, notices } = recordingConsole({ directory }, undefined, Date.now());
   poll();
   await expect.poll(() => openRecording([directory]).catch(() => undefined)).toBeDefined();
   const filler = fillDisk(directory);
