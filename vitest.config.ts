@@ -37,7 +37,7 @@ const SET_UP = [
   'test/helpers/fast-ink.ts',
   'test/helpers/cases.ts',
   'test/helpers/tidy.ts',
-  'test/helpers/draw-errors.ts',
+  'test/helpers/no-draw-errors.ts',
 ];
 
 const tier = (test: TestProjectInlineConfiguration['test']): TestProjectInlineConfiguration => ({
