@@ -105,6 +105,8 @@ it('the screenshot of the recorded web site fault is up to date', async () => {
   const { screen, skip } = await openScene({ args: ['replay', recording], columns: 132, rows: 34 });
   await skip(115_000);
   await screen.until(/waits for a lock.*requests fail/su);
+  // The details of the cause say more than the list of what is new.
+  await screen.press('tab');
   expectScreenshot('web-site', screen);
 });
 

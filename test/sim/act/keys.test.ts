@@ -3,7 +3,7 @@
  * program runs against the simulated demo cluster in virtual time.
  */
 
-import { mkdirSync } from 'node:fs';
+import { chmodSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { paletteKeys } from '../../helpers/keys.ts';
@@ -173,15 +173,23 @@ it('with audit.reason set, actions and shells require a reason, which is written
   expect(cluster.audit()).toMatchObject([{ reason: 'new certificate' }, { reason: 'new certificate' }]);
 });
 
-it('runs nothing when the audit becomes unwritable at the last moment, and says why', async () => {
+const makeWorldWritable = (file: string): void => {
+  writeFileSync(file, '');
+  chmodSync(file, 0o666);
+};
+
+it.each([
+  ['unwritable', makeWorldWritable, /nothing ran: the audit cannot be written/u],
+  ['unreadable', mkdirSync, /refused: the audit log could not be read/u],
+])('runs nothing when the audit becomes %s at the last moment, and says why', async (_, spoil, reason) => {
   const cluster = await openSimulated(FAST_SIMULATION);
   const invocationBefore = await readUnitProperty(cluster, 'node02', 'fiberlb', 'InvocationID');
   await selectOnNode02(cluster.screen, 'fiberlb');
   await cluster.screen.press('r');
   await cluster.screen.until(READY_FOR_YES);
-  mkdirSync(join(cluster.directory, 'audit.jsonl'));
+  spoil(join(cluster.directory, 'audit.jsonl'));
   await cluster.screen.press('ctrl-y');
-  await cluster.screen.until(/nothing ran: the audit cannot be written/u);
+  await cluster.screen.until(reason);
   await cluster.clock.advance(2000);
   expect(await readUnitProperty(cluster, 'node02', 'fiberlb', 'InvocationID')).toBe(invocationBefore);
 });
