@@ -3,7 +3,7 @@
 # PostgreSQL and Pgpool-II. It also has Python, Node.js, Java and the Monitoring Plugins. Only cron and an idle service
 # run at first, and each story or script starts what it needs.
 # Both accounts may read the logs. Only viewer is in the group docker, and only ops may use sudo.
-packages=haproxy,nginx,apache2,cloud-init,docker.io,docker-cli,docker-compose,iptables,nftables,podman,crun,netavark,passt,uidmap,libpam-systemd,dbus-user-session,cron,supervisor,postgresql,pgpool2,caddy,busybox-static,curl,gunicorn,python3-flask,python3-psycopg2,nodejs,default-jre-headless,monitoring-plugins-basic
+packages=haproxy,nginx,apache2,cloud-init,docker.io,docker-cli,docker-compose,iptables,nftables,podman,crun,netavark,passt,uidmap,libpam-systemd,dbus-user-session,cron,supervisor,postgresql,pgpool2,caddy,busybox-static,curl,gunicorn,python3-flask,python3-psycopg2,nodejs,default-jre-headless,monitoring-plugins-basic,fuse3,bindfs,dnsmasq-base
 hosts=1
 # Docker and podman run containers within the host, which is a container itself.
 capabilities=all
