@@ -5,6 +5,7 @@ import { untilAborted } from '../lib/pause.ts';
 import { appendBatches, EMPTY_LOG } from '../logs/buffer.ts';
 import type { LogBatch, LogBuffer, LogPart, LogRow, LogSource } from '../logs/log-types.ts';
 import { SEARCH_HOURS } from '../logs/log-types.ts';
+import { hasLevel } from '../logs/shown-line.ts';
 import { rowLine, unreadFilesProblem } from '../logs/text.ts';
 import type { ActionTarget } from '../model/action.ts';
 import type { NodeName } from '../model/inventory.ts';
@@ -16,10 +17,10 @@ import { resolveUnitAliases } from '../model/unit-state.ts';
 import { shellOn } from '../observe/collect/shell.ts';
 import { logOwners } from '../observe/files/finder.ts';
 import { readFiles } from '../observe/files/read-lines.ts';
-import { readJournal } from '../observe/journal/journal-query.ts';
-import { searchJournals } from '../observe/journal/journal-search.ts';
+import { ANY_TEXT, searchJournals } from '../observe/journal/journal-search.ts';
 import type { JournalRequest } from '../observe/journal/journalctl.ts';
 import { createLogSessions, type LogSessions } from '../observe/journal/log-sessions.ts';
+import { readJournalWithLevel } from '../observe/journal/read-level.ts';
 import type { SshPool } from '../observe/ssh/pool.ts';
 import { takeSnapshot } from '../observe/systemd/snapshot.ts';
 import { type CommandContext, defineCommand, exitCode, refusal } from './command.ts';
@@ -85,7 +86,11 @@ const flags = {
   },
   since: { type: time, short: 'S', help: 'only lines since then; see below' },
   until: { type: time, short: 'U', help: 'only lines up to then' },
-  priority: { type: level, short: 'p', help: 'only this level and more severe ones: err, warning, info, …' },
+  priority: {
+    type: level,
+    short: 'p',
+    help: 'only this level and worse ones, by priority or text: err, warning, …',
+  },
   boot: { type: wholeNumber(-9999, 0), short: 'b', help: 'which boot: 0 is this one, -1 the previous one' },
   ...nodeFilterFlag,
   ...nodes,
@@ -137,6 +142,10 @@ export const chooseJournals = (
   throw refusal(message, 'Reading journals needs ssh.', exitCode.config);
 };
 
+/** A relative time depends neither on the node's clock nor on its time zone. */
+const sinceOption = (fromMs: number, nowMs: number): string =>
+  `-${Math.max(0, Math.ceil((nowMs - fromMs) / 1000))}s`;
+
 /** Returns the number of lines, and the query for each node. `nowMs`: when the command began. */
 export const journalQueryFromFlags = (
   { follow = false, since, until, grep, priority, boot, ...otherFlags }: Context['flags'],
@@ -151,8 +160,7 @@ export const journalQueryFromFlags = (
     units,
     follow,
     lines,
-    // A relative time depends neither on the node's clock nor on its time zone.
-    since: fromMs === undefined ? undefined : `-${Math.max(0, Math.ceil((atMs - fromMs) / 1000))}s`,
+    since: fromMs === undefined ? undefined : sinceOption(fromMs, atMs),
     untilMs,
     priority,
     boot,
@@ -166,7 +174,7 @@ const withDefaultSearch = (context: Context): Context => {
   if (args.length > 0 || flags.grep !== undefined) return context;
   if (flags.priority === undefined || flags.follow)
     throw refusal('logs needs a target', 'Example: plasmatop logs chainfire -f. See: plasmatop logs --help');
-  return { ...context, flags: { ...flags, grep: '.' } };
+  return { ...context, flags: { ...flags, grep: ANY_TEXT } };
 };
 
 const logs = async (context: Context): Promise<number> => {
@@ -205,7 +213,8 @@ const logs = async (context: Context): Promise<number> => {
       const isComplete = (await printOnce(reader, context)) && (grep === undefined || leftOut.length === 0);
       return isComplete ? exitCode.ok : exitCode.unknown;
     }
-    return await followUntilStopped(reader, context, (openedSessions) => {
+    const liveReader = flags.priority === undefined ? reader : await printPastOfLevel(reader, context);
+    return await followUntilStopped(liveReader, context, (openedSessions) => {
       sessions = openedSessions;
     });
   } finally {
@@ -296,7 +305,8 @@ const printOnce = async (
   const readPart = async (part: LogPart): Promise<void> => {
     const connection = connections.connection(part.node);
     const shell = connection && shellOn(connection, { signal: stopped });
-    const journal = shell && (await readJournal(shell, queryFor(part, clock.now()), readOptions.sudo));
+    const journal =
+      shell && (await readJournalWithLevel(shell, queryFor(part, clock.now()), readOptions.sudo));
     const fileQuery = { ...queryFor(part, clock.now()), isForViewer: true };
     const files = shell && (await readFiles(shell, ownersOn(config, part.node), fileQuery));
     const entries = [...(journal?.entries ?? []), ...(files?.entries ?? [])];
@@ -345,6 +355,40 @@ const newestRows = (rows: readonly LogRow[], count: number): readonly LogRow[] =
     return remaining < 0;
   });
   return rows.slice(from + 1);
+};
+
+/** The feed begins this much before the lines were read that it follows, so that no line falls between them. */
+const OVERLAP_MS = 2000;
+
+/**
+ * Prints the newest lines of a level, which may be far older than the lines with which a feed begins. Returns the
+ * reader of the later ones. It gets the lines of all priorities, because their text decides.
+ */
+const printPastOfLevel = async (reader: JournalReader, context: Context): Promise<JournalReader> => {
+  const keyOf = (row: LogRow): string =>
+    row.kind === 'line' ? `${row.node} ${row.line.atMs} ${row.line.text}` : '';
+  const fromMs = context.clock.now() - OVERLAP_MS;
+  const pastKeys = new Set<string>();
+  const merge: JournalReader['merge'] = (batches) => {
+    const rows = reader.merge(batches);
+    for (const row of rows) pastKeys.add(keyOf(row));
+    return rows;
+  };
+  const once: JournalReader['queryFor'] = (part, atMs) => ({ ...reader.queryFor(part, atMs), follow: false });
+  await printOnce({ ...reader, merge, queryFor: once }, context);
+  const isWanted = (row: LogRow): boolean =>
+    row.kind !== 'line' || (hasLevel(row.line, context.flags.priority) && !pastKeys.has(keyOf(row)));
+  return {
+    ...reader,
+    lines: LINES_SINCE,
+    queryFor: (part, atMs) => ({
+      ...reader.queryFor(part, atMs),
+      lines: LINES_SINCE,
+      since: sinceOption(fromMs, atMs),
+      priority: undefined,
+    }),
+    merge: (batches) => reader.merge(batches).filter(isWanted),
+  };
 };
 
 /** Prints each new line until a signal comes. */

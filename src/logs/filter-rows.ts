@@ -1,10 +1,7 @@
 /** Filters and searches the rows of a log. */
 import { RE2JS } from 're2js';
-import type { LogRow } from './log-types.ts';
-import { shownLine } from './shown-line.ts';
-
-/** syslog: 0 emergency … 7 debug; 7 is everything. */
-export const EVERY_PRIORITY = 7;
+import { EVERY_PRIORITY, type LogRow } from './log-types.ts';
+import { hasLevel, shownLine } from './shown-line.ts';
 
 type LogFilter = {
   readonly priority: number;
@@ -82,8 +79,7 @@ const matches = (regex: RE2JS | undefined, row: LogRow): boolean => {
 
 const isVisible = (row: LogRow, { priority, search, isOnly }: LogFilter): boolean => {
   const { finder, excluders } = parseSearch(search);
-  if (row.kind === 'line' && priority < EVERY_PRIORITY && shownLine(row.line).severity > priority)
-    return false;
+  if (row.kind === 'line' && !hasLevel(row.line, priority)) return false;
   return (!isOnly || !finder || matches(finder, row)) && !excluders.some((regex) => matches(regex, row));
 };
 

@@ -9,6 +9,8 @@ import type { UnitName } from '../model/topology.ts';
 export const ERROR = 3;
 export const WARNING = 4;
 export const INFO = 6;
+/** The mildest one, debug. As the level of a filter, it lets every line pass. */
+export const EVERY_PRIORITY = 7;
 
 /** The maximum length of a line's text in the facts. A time, a logger and request ids may take 250 characters. */
 export const TEXT_CHARS = 500;

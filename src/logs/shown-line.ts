@@ -3,7 +3,7 @@
 import type { LogLine } from '../model/observation.ts';
 import { formatLatency } from '../model/text/durations.ts';
 import { levelOf, reportsFailure } from './error-line.ts';
-import { ERROR, INFO, WARNING } from './log-types.ts';
+import { ERROR, EVERY_PRIORITY, INFO, WARNING } from './log-types.ts';
 import { withoutPrefix } from './message.ts';
 import { type LoggedRequest, requestIn } from './request-line.ts';
 import { priorityLabel, readableText } from './text.ts';
@@ -65,6 +65,10 @@ export const shownLine = (line: LogLine): ShownLine => {
   shownLines.set(line, shown);
   return shown;
 };
+
+/** Whether the line has this syslog level or a worse one, by its priority or by its text. */
+export const hasLevel = (line: LogLine, level: number | undefined): boolean =>
+  level === undefined || level >= EVERY_PRIORITY || shownLine(line).severity <= level;
 
 /** The label and the text together. */
 export const shownText = (line: LogLine): string => `${shownLine(line).label}${shownLine(line).text}`;

@@ -2,7 +2,7 @@
 
 import { fileEntries } from '../../logs/file-lines.ts';
 import type { FileCut, LogEntry } from '../../logs/log-types.ts';
-import { shownLine } from '../../logs/shown-line.ts';
+import { hasLevel } from '../../logs/shown-line.ts';
 import { unitSet } from '../../model/topology/service-units.ts';
 import { marker, splitAtMarkers } from '../collect/parts.ts';
 import type { NodeShell } from '../collect/shell.ts';
@@ -29,10 +29,7 @@ const filterEntries = (entries: readonly LogEntry[], query: FileQuery, nowMs: nu
   const { priority, untilMs = Infinity } = query;
   const fromMs = startOf(query, nowMs);
   return entries.filter(
-    ({ line }) =>
-      line.atMs >= fromMs &&
-      line.atMs <= untilMs &&
-      (priority === undefined || shownLine(line).severity <= priority),
+    ({ line }) => line.atMs >= fromMs && line.atMs <= untilMs && hasLevel(line, priority),
   );
 };
 

@@ -2,6 +2,7 @@
 
 import { type JournalRecord, parseRecords } from '../../logs/journal-record.ts';
 import type { LogEntry } from '../../logs/log-types.ts';
+import { hasLevel } from '../../logs/shown-line.ts';
 import { isContainer } from '../../model/containers.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { unitSet } from '../../model/topology/service-units.ts';
@@ -167,11 +168,8 @@ export const newestOfEach = async (
 export const dockerSince = ({ since }: Pick<JournalRequest, 'since'>): string | undefined => since?.slice(1);
 
 /** Converts the records of containers, newest first, to the entries that a request selects, oldest first. */
-export const containerEntriesFor = (
-  records: readonly JournalRecord[],
-  { units, priority = 7 }: JournalRequest,
-) =>
-  entriesOf(records.toReversed(), unitSet(units), VIEW_CHARS).filter(({ line }) => line.priority <= priority);
+export const containerEntriesFor = (records: readonly JournalRecord[], { units, priority }: JournalRequest) =>
+  entriesOf(records.toReversed(), unitSet(units), VIEW_CHARS).filter(({ line }) => hasLevel(line, priority));
 
 const readJournalOfUnits = async (shell: NodeShell, request: JournalRequest, sudo: boolean) => {
   const command = journalctl({ ...request, isNewestFirst: true });

@@ -3,6 +3,7 @@
 import PQueue from 'p-queue';
 import { tryRead } from '../../lib/try-read.ts';
 import type { LogBatch, LogPart, LogSource } from '../../logs/log-types.ts';
+import { hasLevel } from '../../logs/shown-line.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { EXIT_REFUSED } from '../collect/blind-spots.ts';
@@ -19,6 +20,7 @@ import {
   runJournalctl,
 } from './journal-query.ts';
 import { type JournalRequest, type JournalSelection, NO_JOURNAL_PERMISSION } from './journalctl.ts';
+import { type Matches, searchByTextLevel } from './level-search.ts';
 
 const MAX_CONCURRENT_NODES = 8;
 const TIME_LIMIT_S = 20;
@@ -34,6 +36,12 @@ export type JournalSearch = Pick<JournalRequest, 'lines' | 'boot' | 'priority' |
   readonly pattern: string;
   readonly withinMs: number;
 };
+
+/** Without a pattern, every entry matches. Without `withinMs`, the search goes back to the beginning. */
+type JournalFilter = Pick<JournalSearch, 'lines'> & Partial<JournalSearch>;
+
+/** The pattern of a search for a level alone. */
+export const ANY_TEXT = '.';
 
 const hexEscapes = (text: string): string => Buffer.from(text).toString('hex').replace(/../gu, '\\x$&');
 
@@ -90,7 +98,7 @@ export const tolerantPattern = (pattern: string): string =>
 
 /** The command for a search. Without units, it searches the whole journal. */
 export const searchCommand = (
-  { pattern, lines, ...selection }: JournalSearch & Pick<JournalSelection, 'matches'>,
+  { pattern, lines, ...selection }: JournalFilter & Pick<JournalSelection, 'matches'>,
   units: LogPart['units'],
 ): readonly string[] => [
   // sudo passes TERM on, but not KILL.
@@ -103,8 +111,9 @@ export const searchCommand = (
     units,
   }),
   // By itself, journalctl respects case as soon as the pattern has a capital: "OOM" would miss "oom-kill".
-  '--case-sensitive=false',
-  `--grep=${pattern.replace(/\P{ASCII}/gu, hexEscapes)}`,
+  ...(pattern === undefined
+    ? []
+    : ['--case-sensitive=false', `--grep=${pattern.replace(/\P{ASCII}/gu, hexEscapes)}`]),
 ];
 
 export const SEARCH_TIMED_OUT = {
@@ -159,12 +168,12 @@ const fileSearchProblem = (result: Awaited<ReturnType<typeof searchFiles>> | und
 
 /** Searches the newest lines of containers. Docker cannot search, so this is done here, in JavaScript's syntax. */
 const searchContainers = async (shell: NodeShell, units: LogPart['units'], search: JournalSearch) => {
-  const { pattern, withinMs, untilMs, priority = 7 } = search;
+  const { pattern, withinMs, untilMs, priority } = search;
   const { records, problem } = await queryContainerLogs(shell, units, { withinMs, untilMs });
   const matches = tryRead(() => {
     const regex = new RegExp(pattern, 'i');
     const entries = entriesOf(records, new Set(units), VIEW_CHARS);
-    return entries.filter(({ line }) => line.priority <= priority && regex.test(line.text));
+    return entries.filter(({ line }) => hasLevel(line, priority) && regex.test(line.text));
   }, records.length > 0);
   return {
     entries: matches.ok ? matches.value : [],
@@ -172,6 +181,66 @@ const searchContainers = async (shell: NodeShell, units: LogPart['units'], searc
     problem: problem ?? (matches.ok || units.length === 0 ? undefined : CONTAINERS_FAILED),
   };
 };
+
+/** Runs one search of the journal. */
+const runSearch = async (
+  shell: NodeShell,
+  units: LogPart['units'],
+  filter: JournalFilter,
+  sudo: boolean,
+): Promise<Matches> => {
+  const options = { ...SEARCH_LIMITS, sudo, explain: explainSearch };
+  const { records, problem, result } = await runJournalctl(shell, searchCommand(filter, units), options);
+  // Any unit matches here, so its name comes from the node and must be sanitised.
+  const entries = entriesOf(records, { has: () => true }, VIEW_CHARS).map((entry) => ({
+    ...entry,
+    line: { ...entry.line, unit: sanitiseLine(entry.line.unit, NAME_CHARS) },
+  }));
+  return {
+    entries,
+    problem,
+    isFull: records.length > filter.lines || (result.ok && result.truncated === true),
+  };
+};
+
+/** Searches the journal for the operator's pattern. */
+const searchText = async (
+  shell: NodeShell,
+  units: LogPart['units'],
+  search: JournalFilter & { readonly pattern: string },
+  sudo: boolean,
+): Promise<Matches> => {
+  const tolerant = await runSearch(
+    shell,
+    units,
+    { ...search, pattern: tolerantPattern(search.pattern) },
+    sudo,
+  );
+  if (tolerant.problem?.detail !== FILTERED.detail) return tolerant;
+  // A command filter allows only the plain pattern. If that may miss another case, the refusal is still reported.
+  const plain = await runSearch(shell, units, search, sudo);
+  const mayMissOtherCase = /(?!\p{ASCII})\p{Cased}/u.test(search.pattern);
+  return { ...plain, problem: plain.problem ?? (mayMissOtherCase ? tolerant.problem : undefined) };
+};
+
+/**
+ * Searches the journal for the entries that have the filter's level only by their text, which `--priority` leaves out.
+ * Never rejects.
+ */
+export const searchTextLevels = (
+  shell: NodeShell,
+  units: LogPart['units'],
+  { priority, pattern, ...filter }: JournalFilter,
+  sudo: boolean,
+): Promise<Matches> =>
+  searchByTextLevel({ level: priority, lines: filter.lines }, async (candidatePattern, lines) => {
+    if (pattern !== undefined && pattern !== ANY_TEXT)
+      return searchText(shell, units, { ...filter, pattern, lines }, sudo);
+    const matches = await runSearch(shell, units, { ...filter, pattern: candidatePattern, lines }, sudo);
+    // Where the node may not or cannot preselect, every line is a candidate.
+    const isRefused = [FILTERED.detail, CANNOT_SEARCH.detail].includes(matches.problem?.detail ?? '');
+    return isRefused ? runSearch(shell, units, { ...filter, lines }, sudo) : matches;
+  });
 
 /** Searches one node, and passes its newest matches to `onResult` unless the search was aborted. */
 const searchNode = async (
@@ -184,50 +253,37 @@ const searchNode = async (
   if (connection === undefined)
     return onResult({ node, entries: [], shed: 0 }, { state: 'failed', detail: 'no ssh', remedy: '' });
   const { containers, journalUnits, needsJournal } = logSourcesOf(units);
-  const searchFor = async (pattern: string) =>
-    !needsJournal
-      ? undefined
-      : runJournalctl(shellOn(connection, { signal }), searchCommand({ ...search, pattern }, journalUnits), {
-          ...SEARCH_LIMITS,
-          sudo,
-          explain: explainSearch,
-        });
-  const tolerantResult = await searchFor(tolerantPattern(search.pattern));
-  // A command filter allows only the plain pattern. If that may miss another case, the refusal is still reported.
-  const journalResult =
-    tolerantResult?.problem?.detail === FILTERED.detail ? await searchFor(search.pattern) : tolerantResult;
+  const journalShell = shellOn(connection, { signal });
+  const journalResults = await Promise.all(
+    (needsJournal ? [searchText, searchTextLevels] : []).map((find) =>
+      find(journalShell, journalUnits, search, sudo),
+    ),
+  );
   const fileQuery = { ...search, units, since: `-${search.withinMs / 1000}s` };
   const shell = shellOn(connection, { signal, ...SEARCH_LIMITS });
   const fileResult =
     owners && (await searchFiles(shell, owners(node), tolerantPattern(search.pattern), fileQuery));
   const containerResult = await searchContainers(shell, containers, search);
-  const mayMissOtherCase = /(?!\p{ASCII})\p{Cased}/u.test(search.pattern);
   const problem =
-    journalResult?.problem ??
-    (mayMissOtherCase ? tolerantResult?.problem : undefined) ??
+    journalResults.find((result) => result.problem)?.problem ??
     containerResult.problem ??
     fileSearchProblem(fileResult);
   if (signal.aborted) return;
-  // Any unit matches here, so its name comes from the node and must be sanitised.
-  const journalEntries = entriesOf(journalResult?.records ?? [], { has: () => true }, VIEW_CHARS).map(
-    (entry) => ({
-      ...entry,
-      line: { ...entry.line, unit: sanitiseLine(entry.line.unit, NAME_CHARS) },
-    }),
-  );
   // Each source must be newest first, so that the lines of one second keep their order.
-  const entries = [
-    ...journalEntries,
-    ...(fileResult?.entries.toReversed() ?? []),
-    ...containerResult.entries,
+  const sources = [
+    ...journalResults.map((result) => result.entries),
+    fileResult?.entries.toReversed() ?? [],
+    containerResult.entries,
   ];
-  if (entries.length > journalEntries.length) entries.sort((a, b) => b.atUs - a.atUs);
+  const entries = sources.flat();
+  // The journal's own order holds even if the node's clock was set meanwhile.
+  if (entries.length > (sources[0]?.length ?? 0) || !needsJournal) entries.sort((a, b) => b.atUs - a.atUs);
   const batch = { node, entries: entries.slice(0, search.lines).toReversed(), shed: 0 };
   const isTruncated =
     entries.length > search.lines ||
     fileResult?.isTruncated ||
     containerResult.isTruncated ||
-    (journalResult?.result.ok && journalResult.result.truncated);
+    journalResults.some(({ isFull }) => isFull);
   if (problem === undefined) return onResult(batch, { state: 'read', isTruncated });
   const detail =
     problem.detail === NO_JOURNAL_PERMISSION ? 'no permission to read the whole journal' : problem.detail;

@@ -8,8 +8,9 @@
  */
 
 import { appendBatches, EMPTY_LOG } from '../../logs/buffer.ts';
-import { EVERY_PRIORITY, findRow, parseSearch } from '../../logs/filter-rows.ts';
+import { findRow, parseSearch } from '../../logs/filter-rows.ts';
 import {
+  EVERY_PRIORITY,
   type LogBatches,
   type LogMode,
   type LogPart,

@@ -2,8 +2,8 @@
 
 import type { Tone } from '../../hooks/screen/theme.ts';
 import { droppedLineCount } from '../../logs/buffer.ts';
-import { EVERY_PRIORITY, filterRows } from '../../logs/filter-rows.ts';
-import { type LogBuffer, SEARCH_HOURS } from '../../logs/log-types.ts';
+import { filterRows } from '../../logs/filter-rows.ts';
+import { EVERY_PRIORITY, type LogBuffer, SEARCH_HOURS } from '../../logs/log-types.ts';
 import { priorityLabel, unreadFilesProblem } from '../../logs/text.ts';
 import { plural } from '../../model/text/phrases.ts';
 import { keyLabel } from '../../state/keys/bindings.ts';
