@@ -8,11 +8,12 @@ import { touchedUnits } from '../act/plan/conflicts.ts';
 import { detectorOf } from '../diagnose/detectors/list.ts';
 import type { NodeBoot } from '../diagnose/first-boot/boot-types.ts';
 import { heldTexts, steadyHeadline } from '../diagnose/incident/steady-headline.ts';
+import { reportedVerdict } from '../diagnose/summary/reported-verdict.ts';
 import type { Plan } from '../model/action.ts';
 import { singleActionOf } from '../model/actions/rollouts.ts';
 import { verbs } from '../model/actions/verbs.ts';
 import type { Cluster, Verdict } from '../model/cluster.ts';
-import { type Finding, hasOnlyAnomaly, hasSubject, type Subject, subjectNode } from '../model/finding.ts';
+import { type Finding, hasSubject, type Subject, subjectNode } from '../model/finding.ts';
 import { instancesAmong, sshFailureOf, subjectStep, subjectUnit, subjectUnitName } from '../model/lookup.ts';
 import type { Rollout } from '../model/rollout.ts';
 import { allHardDependencies, serviceByUnit } from '../model/topology/graph.ts';
@@ -108,8 +109,7 @@ const clusterBootStartMs = (state: AppState): number | undefined => {
 export const withHeaderHistory = (before: AppState, state: AppState): AppState => {
   const previous = before.debouncedCluster ?? before.cluster;
   const isLive = state.mode.source !== 'past';
-  const { headline, findings } = state.cluster;
-  const isHealthy = isLive && headline.verdict === 'ok' && !hasOnlyAnomaly(findings);
+  const isHealthy = isLive && reportedVerdict(state.cluster) === 'ok';
   return {
     ...state,
     debouncedCluster: isLive && isTransientChange(previous, state.cluster) ? previous : undefined,

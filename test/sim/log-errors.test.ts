@@ -45,7 +45,7 @@ it('the headline shows a repeating new log error instead of "healthy", but no no
   const text = await screen.until('? FlareDB logs new errors on node02.');
   expect(text).toMatch(/log +flaredb on node02, 60\/min for \d+ s: sorry, too many clients already/u);
   expect(text).not.toMatch(/◐|healthy/u);
-  expect((await simulation.run('status')).exitCode).toBe(0);
+  expect((await simulation.run('status')).exitCode).toBe(3);
   await clock.advance(40_000);
   stop();
   await screen.until(HEALTHY);
@@ -90,7 +90,7 @@ it('reports log errors that began before plasmatop started, lists a failing serv
   expect(stdout).toMatch(
     /log +iam on node02, 60\/min for \d m.*What is new\n.*node03 +fiberlb +unit started.*node02 +chainfire /su,
   );
-  expect(exitCode).toBe(0);
+  expect(exitCode).toBe(3);
   const lateConsole = await simulation.open([], SMALL_TERMINAL);
   await lateConsole.until('log new errors');
   expect(lateConsole.output()).not.toContain('healthy');
@@ -109,7 +109,7 @@ it('detects an infrequent error while another unit floods the journal and anothe
   logEverySecond(simulation, 'iam', 'served a request', 300);
   await clock.advance(20_000);
   expect(await run('status')).toMatchObject({
-    exitCode: 0,
+    exitCode: 3,
     stdout: expect.stringContaining('too many clients'),
   });
 });

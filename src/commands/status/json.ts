@@ -11,6 +11,10 @@ import { claimOf } from '../../diagnose/link/claims.ts';
 import { causeText, evidenceName } from '../../diagnose/reasons/cause-text.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
 import type { NextStep } from '../../diagnose/steps/proposal.ts';
+import {
+  reportedVerdict,
+  reportedVerdictWithoutMaintenance,
+} from '../../diagnose/summary/reported-verdict.ts';
 import { actionCommand } from '../../model/actions/action-name.ts';
 import type {
   CapabilityState,
@@ -205,8 +209,8 @@ const statusDocument = (cluster: Cluster) => {
     schema: 1,
     cluster: inventory.cluster,
     atMs: cluster.atMs,
-    verdict: headline.verdict,
-    verdictWithoutMaintenance: headline.verdictWithoutMaintenance,
+    verdict: reportedVerdict(cluster),
+    verdictWithoutMaintenance: reportedVerdictWithoutMaintenance(cluster),
     headline: {
       summary: headline.sentence,
       userImpact: headline.users,

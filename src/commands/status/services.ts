@@ -3,6 +3,7 @@
 import { existsSync } from 'node:fs';
 import { worst } from '../../diagnose/health/rollup.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
+import { anomalyOf, reportedVerdict, undiscoveredNodes } from '../../diagnose/summary/reported-verdict.ts';
 import type { Cluster, InstanceState, Verdict } from '../../model/cluster.ts';
 import { instancesAmong, instancesOf } from '../../model/lookup.ts';
 import { alignColumns } from '../../model/text/columns.ts';
@@ -13,7 +14,7 @@ import { roleText } from '../../state/roles.ts';
 import { shownHealthIn } from '../../state/shown-health.ts';
 import { type CommandContext, refusal } from '../command.ts';
 import { hasConfig, tryConfig } from '../load-config.ts';
-import { readTargets } from '../targets.ts';
+import { parseUnitArg, readTargets } from '../targets.ts';
 import { diagnosisText } from './text.ts';
 
 /** A tag, a range, a list or an IP address. */
@@ -53,7 +54,11 @@ export const selectInstances = (cluster: Cluster, args: readonly string[]) => {
         ? [shown.services.get(name)?.verdict ?? 'unknown']
         : members.map(({ verdict }) => verdict),
   );
-  return { instances, verdict: worst(verdicts) };
+  const namesWholeService = args.some((arg) => parseUnitArg(arg, cluster).node === undefined);
+  const unread = namesWholeService ? undiscoveredNodes(cluster) : [];
+  const isInDoubt = unread.length > 0 || instances.some((instance) => anomalyOf(cluster, instance));
+  const verdict = worst(verdicts);
+  return { instances, unread, verdict: verdict === 'ok' && isInDoubt ? 'unknown' : verdict };
 };
 
 export type Selection = ReturnType<typeof selectInstances>;
@@ -74,9 +79,13 @@ const instanceRow = ({ topology, facts, atMs }: Cluster, instance: InstanceState
 };
 
 /** A row for each instance, and the diagnosis of the cluster if one of them or anything else has a fault. */
-export const selectionText = (cluster: Cluster, { instances }: Selection, zone: TimeZone): string => {
+export const selectionText = (cluster: Cluster, { instances, unread }: Selection, zone: TimeZone): string => {
   const headings = ['SERVICE', 'NODE', 'STATE', 'UNIT', 'FOR', 'PID', 'DETAILS'];
-  const table = alignColumns([headings, ...instances.map((instance) => instanceRow(cluster, instance))]);
-  const isAllWell = cluster.headline.verdict === 'ok' && instances.every(({ verdict }) => verdict === 'ok');
+  const table = alignColumns([
+    headings,
+    ...instances.map((instance) => instanceRow(cluster, instance)),
+    ...unread.map((node) => ['?', node, 'unknown', '-', '-', '-', 'it is not known what runs on this node']),
+  ]);
+  const isAllWell = reportedVerdict(cluster) === 'ok' && instances.every(({ verdict }) => verdict === 'ok');
   return [...table, ...(isAllWell ? [] : ['', diagnosisText(cluster, zone)]), ''].join('\n');
 };

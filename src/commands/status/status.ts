@@ -2,6 +2,10 @@
 
 import { pollUntilSettled, type SettleOptions } from '../../app/settle.ts';
 import type { Config } from '../../config/types.ts';
+import {
+  reportedVerdict,
+  reportedVerdictWithoutMaintenance,
+} from '../../diagnose/summary/reported-verdict.ts';
 import type { RecalledDiscovery } from '../../discovery/last-result.ts';
 import type { DiscoveredTopology } from '../../discovery/to-topology.ts';
 import { localZone } from '../../lib/clock.ts';
@@ -27,7 +31,7 @@ const pollIfHealthy = async (
   const stopped = AbortSignal.any([context.stopped, problemController.signal]);
   const onProblem = () => problemController.abort();
   const cluster = await poll(readConfig(context, discovered), { stopped, onProblem });
-  const isHealthy = !stopped.aborted && cluster.headline.verdict === 'ok' && cluster.causes.length === 0;
+  const isHealthy = !stopped.aborted && reportedVerdict(cluster) === 'ok' && cluster.causes.length === 0;
   return isHealthy ? cluster : undefined;
 };
 
@@ -98,7 +102,7 @@ const report = (
   // Without any service, the state of the cluster says why none was found.
   if (serviceArgs.length === 0 || cluster.services.size === 0) {
     stdout.write(flags.json ? statusJson(cluster) : statusText(cluster, zone));
-    return VERDICT_EXITS[cluster.headline.verdictWithoutMaintenance ?? cluster.headline.verdict];
+    return VERDICT_EXITS[reportedVerdictWithoutMaintenance(cluster) ?? reportedVerdict(cluster)];
   }
   const selection = selectInstances(cluster, serviceArgs);
   stdout.write(flags.json ? statusJson(cluster, selection) : selectionText(cluster, selection, zone));
@@ -117,7 +121,7 @@ export const command = defineCommand({
     ['0', 'ok, or only maintenance'],
     ['1', 'degraded, starting or late'],
     ['2', 'down or blocked'],
-    ['3', 'unknown'],
+    ['3', 'unknown, or an anomaly: the header does not say "healthy"'],
   ],
   reportsByExitCode: true,
   takesFleet: true,

@@ -10,6 +10,7 @@ import { bootProgress } from '../../diagnose/first-boot/progress.ts';
 import { isPrimaryUndecided } from '../../diagnose/health/missing-primary.ts';
 import { concurrentLeadersText } from '../../diagnose/reasons/group-text.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
+import { anomalyOf, reportedVerdict, undiscoveredNodes } from '../../diagnose/summary/reported-verdict.ts';
 import type { Cluster, QuorumState, ServiceState, Verdict } from '../../model/cluster.ts';
 import { pick } from '../../model/collections.ts';
 import { hasRecurringCause } from '../../model/finding.ts';
@@ -29,7 +30,7 @@ type NodeContact = 'unconnected' | 'connected' | 'lost' | 'reachable' | 'unreach
 
 /**
  * `failing`: the unit has failed, and systemd will try again. `absent`: the node does not have this step. `settling`:
- * the instance is healthy, but is being stopped, has failed its last check, or has a recurring fault.
+ * the instance is healthy, but is being stopped, has failed its last check, or has a recurring fault or an anomaly.
  */
 export type ConditionState =
   BootState | Verdict | QuorumState['status'] | NodeContact | 'failing' | 'absent' | 'settling';
@@ -121,7 +122,9 @@ const instanceCondition = (cluster: Cluster, service: ServiceName, node: NodeNam
   const instance = cluster.instances.get(id);
   const { verdict = 'unknown', reason, unit: unitFacts } = instance ?? {};
   const { unit, checks = [] } = serviceByName(cluster.topology, service) ?? {};
+  const anomaly = anomalyOf(cluster, { id });
   const isStable =
+    anomaly === undefined &&
     !isStopping(unitFacts) &&
     !hasRecurringCause(cluster, { kind: 'instance', service, node }) &&
     checks.every((check) => cluster.facts.checks.get(`${id}#${check.id}`)?.passesInRow);
@@ -132,8 +135,8 @@ const instanceCondition = (cluster: Cluster, service: ServiceName, node: NodeNam
     name: service,
     unit,
     state,
-    message: reasonText(reason),
-    // A warning, such as a certificate that expires next week, must not hold up a script.
+    message: reasonText(reason) || (anomaly?.summary ?? ''),
+    // A warning, such as a certificate that expires next week, must not hold up the wait for one service.
     isMet: isStable && instance !== undefined && hasNoFault(instance),
   };
 };
@@ -148,6 +151,17 @@ const healthConditions = (cluster: Cluster, { nodes, only }: WaitGoal): readonly
     const instances = services.map((service) => instanceCondition(cluster, service, node));
     return [{ ...base, state: 'reachable', message: '' }, ...instances];
   });
+
+/** A service may also run on a node of which nothing is known. */
+const unreadConditions = (cluster: Cluster): readonly Condition[] =>
+  undiscoveredNodes(cluster).map((node) => ({
+    type: 'node',
+    node,
+    name: 'node',
+    state: 'unconnected',
+    message: 'it is not known what runs there',
+    isMet: false,
+  }));
 
 /** A service without a quorum has a condition only while it has no primary or several, even during a failover. */
 const primaryConditions = (cluster: Cluster, service: ServiceState): readonly Condition[] => {
@@ -181,16 +195,17 @@ const quorumConditions = (cluster: Cluster, service: ServiceState): readonly Con
 /** Returns the conditions in the order of the output: node by node in boot order, then the quorums and the cluster. */
 export const conditionsOf = (cluster: Cluster, goal: WaitGoal): readonly Condition[] => {
   const { source, only, needsQuorum } = goal;
-  const { verdict, headline } = cluster;
+  const verdict = reportedVerdict(cluster);
   const services = [...cluster.services.values()].filter(({ name }) => !only || name === only.name);
   const clusterCondition = {
     type: 'cluster',
     name: 'cluster',
     state: verdict,
-    message: headline.sentence,
+    message: cluster.headline.sentence,
   } as const;
   return [
     ...(source === 'boot' ? bootConditions(cluster, goal) : healthConditions(cluster, goal)),
+    ...(needsQuorum && only ? unreadConditions(cluster) : []),
     ...(needsQuorum ? services.flatMap((service) => quorumConditions(cluster, service)) : []),
     ...(source === 'health' && !only ? [{ ...clusterCondition, isMet: verdict === 'ok' }] : []),
   ];

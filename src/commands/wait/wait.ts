@@ -1,14 +1,17 @@
 /** `plasmatop wait`: polls the cluster until a goal is reached or can no longer be reached, and prints each change. */
 
 import type { App } from '../../app/app.ts';
+import { pollUntilSettled } from '../../app/settle.ts';
 import { utcOffsetMinutes } from '../../lib/clock.ts';
+import { pause } from '../../lib/pause.ts';
+import type { Cluster } from '../../model/cluster.ts';
 import type { AppState } from '../../state/state.ts';
 import { type CommandContext, defineCommand, exitCode } from '../command.ts';
 import { duration, jsonLines, nodes, text } from '../command-line/flags.ts';
 import { firstDataMs, isFirstPollComplete, untilState, withApp } from '../live.ts';
 import { loadOrDiscoverConfig } from '../load-config.ts';
 import { lineWriter } from '../print.ts';
-import { blockerOf, conditionsOf, unmetOf } from './conditions.ts';
+import { blockerOf, type Condition, conditionsOf, unmetOf } from './conditions.ts';
 import { type FinalFailure, findFailure } from './failure.ts';
 import { readGoal, type WaitGoal } from './goal.ts';
 import { remedyFor } from './remedy.ts';
@@ -29,6 +32,31 @@ const EXIT_CODES: Readonly<Record<WaitEnd['outcome'], number>> = {
   failed: exitCode.failed,
   timeout: exitCode.timeout,
   stopped: exitCode.timeout,
+};
+
+/** The pause after a poll that has contradicted the watch. */
+const REPEAT_MS = 5000;
+
+/** Stands for a poll that was cut short. */
+const unreadCondition: Condition = {
+  type: 'cluster',
+  name: 'cluster',
+  state: 'unknown',
+  message: 'the logs and hosts are still being read',
+  isMet: false,
+};
+
+/** Polls the cluster as `status` does. Resolves with undefined if a signal or the time limit has ended that. */
+const pollLikeStatus = async (
+  app: App,
+  context: CommandContext,
+  limitMs?: number,
+): Promise<Cluster | undefined> => {
+  const limits = limitMs === undefined ? [] : [context.clock.timeout(Math.max(0, Math.round(limitMs)))];
+  const stopped = AbortSignal.any([context.stopped, ...limits]);
+  const onFault = (fault: string) => context.stderr.write(`plasmatop: ${fault}\n`);
+  const cluster = await pollUntilSettled(app.config(), app.connections, { ...context, stopped, onFault });
+  return stopped.aborted ? undefined : cluster;
 };
 
 /** Prints each change and the end, and resolves with the exit code. With a timeout of 0, the goal is checked once. */
@@ -67,17 +95,29 @@ const waitFor = async (
   };
   // A given timeout is kept exactly. For a single check, the time in which this process was stalled does not count.
   const timers = timeoutMs === 0 ? clock : { ...clock, afterActiveMs: clock.after };
-  const pendingResult = untilState(app.store, processState, timeoutMs || firstDataMs(config), {
-    clock: timers,
-    stopped,
-  });
+  const watchUntilOver = (limitMs: number) =>
+    untilState(app.store, processState, limitMs, { clock: timers, stopped });
+  const pendingResult = watchUntilOver(timeoutMs || firstDataMs(config));
   if (!stopped.aborted) app.start();
-  const waitResult = await pendingResult;
+  await pendingResult;
+
+  // The checks pass long before the logs, disks and jobs have been read. The poll of `status` reads everything.
+  while (isReached && goal.source === 'health') {
+    const remainingMs = (): number => (timeoutMs === 0 ? 0 : timeoutMs - (clock.monotonic() - startMs));
+    const settled = await pollLikeStatus(app, context, timeoutMs === 0 ? undefined : remainingMs());
+    const conditions = settled ? conditionsOf(settled, goal) : [unreadCondition];
+    for (const change of changesIn(conditions)) write(writer.change(change, clock.now()));
+    missing = unmetOf(conditions);
+    if (missing.length === 0) break;
+    isReached = false;
+    await pause(Math.max(0, Math.min(REPEAT_MS, remainingMs())), stopped);
+    if (remainingMs() > 0 && !stopped.aborted) await watchUntilOver(remainingMs());
+  }
 
   const { cluster } = app.store.getState();
   const failure = sighting?.isConfirmed ? sighting.failure : undefined;
   const end: WaitEnd = {
-    outcome: outcomeOf(isReached, failure, waitResult === 'stopped'),
+    outcome: outcomeOf(isReached, failure, stopped.aborted),
     afterMs: clock.monotonic() - startMs,
     missing,
     heldBy: isReached ? undefined : blockerOf(cluster, goal, missing),
@@ -104,7 +144,7 @@ export const command = defineCommand({
       title: 'What to wait for',
       rows: [
         ['ready', 'all first-boot steps are done, all services are up and have their quorum'],
-        ['healthy', 'all services are ok on all nodes and have their quorum'],
+        ['healthy', 'the header says "healthy", so status passes too'],
         ['SERVICE', 'the service is ok on all its nodes, and has its quorum'],
         ['STEP', 'the first-boot step is done on all its nodes'],
         ['SERVICE@NODE', 'the same on one node; also STEP@NODE'],

@@ -4,9 +4,9 @@ import { detectorOf } from '../../diagnose/detectors/list.ts';
 import type { FleetReport } from '../../diagnose/fleet/headline.ts';
 import { outdatedAfterMs } from '../../diagnose/health/outdated-responses.ts';
 import { frontTraffic } from '../../diagnose/signals/requests.ts';
+import { reportedVerdict } from '../../diagnose/summary/reported-verdict.ts';
 import type { Tone } from '../../hooks/screen/theme.ts';
 import type { Verdict } from '../../model/cluster.ts';
-import { hasOnlyAnomaly } from '../../model/finding.ts';
 import { formatAge, formatClock, formatDateTime, formatLatency } from '../../model/text/durations.ts';
 import { plural } from '../../model/text/phrases.ts';
 import { formatRate, formatShare } from '../../model/text/quantities.ts';
@@ -119,8 +119,8 @@ export const quietHeaderOf = (state: AppState) => {
 
 /** The symbol before the headline. An anomaly is not "ok", and a recovery is under way rather than unknown. */
 export const headlineMarkOf = (state: AppState): Verdict => {
-  const { headline, findings } = displayedData(headerState(state)).cluster;
-  const mark = hasOnlyAnomaly(findings) ? 'unknown' : headline.verdict;
-  const [first] = (state.pausedData ? undefined : state.sentenceSource)?.findings ?? findings;
+  const { cluster } = displayedData(headerState(state));
+  const mark = reportedVerdict(cluster);
+  const [first] = (state.pausedData ? undefined : state.sentenceSource)?.findings ?? cluster.findings;
   return mark === 'unknown' && first && detectorOf(first).isRecovery ? 'starting' : mark;
 };
