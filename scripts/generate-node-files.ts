@@ -13,6 +13,7 @@ import { type Command, marker } from '../src/observe/collect/parts.ts';
 import { SCRIPT_COMMAND_START, scriptCommand } from '../src/observe/collect/scripts.ts';
 import { LOGS_SCRIPT } from '../src/observe/containers/container-logs.ts';
 import { INSPECT_SCRIPT } from '../src/observe/containers/inspect.ts';
+import { CERTIFICATES_SCRIPT } from '../src/observe/files/certificate-files.ts';
 import { hintCommands } from '../src/observe/files/finder.ts';
 import { ANY_DAYS, listCommand, NOW_COMMAND, RECENT_DAYS } from '../src/observe/files/listing.ts';
 import { READ_SCRIPT, readCommand } from '../src/observe/files/read-ranges.ts';
@@ -84,6 +85,7 @@ const SCRIPTS = {
   containers: INSPECT_SCRIPT,
   'logs of containers': LOGS_SCRIPT,
   'follow-ups': FOLLOW_UP_SCRIPT,
+  certificates: CERTIFICATES_SCRIPT,
   'summary of the journal': SUMMARY_SCRIPT,
 };
 

@@ -49,6 +49,7 @@ import { planningState } from '../state/unit-preview.ts';
 import { readAuditFacts } from './audit-facts.ts';
 import { createReadingsWait, type NodeReading } from './await-readings.ts';
 import { comparisonReadings } from './comparison-readings.ts';
+import { knownCertificatesOf } from './known-certificates.ts';
 import { shouldCheckRights } from './polling.ts';
 import { createRecentActions } from './recent-actions.ts';
 import { replanWhileConfirming } from './replan.ts';
@@ -129,7 +130,12 @@ export const createSession = ({
       ...(shouldCheckRights(config) ? ['rights'] : []),
     ],
     wrapProbe: (probe, watchedNodes) =>
-      withPassivePortChecks({ ...portChecks, probe, ...echoWatch(watchedNodes, topology) }),
+      withPassivePortChecks({
+        ...portChecks,
+        probe,
+        ...echoWatch(watchedNodes, topology),
+        certificates: knownCertificatesOf(config, watchedNodes, clock),
+      }),
     signalFeed: (node) => feeds.signalFeed(node),
     takeLogs: (node) => feeds.takeLogs(node),
     isActionWaiting: () => (runner?.running().length ?? 0) > 0,

@@ -16,15 +16,18 @@ import { isolateUnreadable } from '../facts/unreadable-observations.ts';
 import { type Clock, localZone } from '../lib/clock.ts';
 import { pause, untilAborted } from '../lib/pause.ts';
 import { tryRead } from '../lib/try-read.ts';
+import { isDatesCheck } from '../model/checks/certificates.ts';
 import type { Cluster, EvaluationOptions, InstanceState } from '../model/cluster.ts';
 import type { CheckTarget, NodeName } from '../model/inventory.ts';
 import type { Observation, ProbeResult } from '../model/observation.ts';
 import { expectedTargets } from '../model/topology/graph.ts';
 import type { Prober } from '../observe/checks/prober.ts';
 import type { Network } from '../observe/network.ts';
+import { withPassivePortChecks } from '../observe/poll/passive-port-checks.ts';
 import type { SshPool } from '../observe/ssh/pool.ts';
 import { readAuditFacts } from './audit-facts.ts';
 import { taskId } from './collector-tasks.ts';
+import { knownCertificatesOf } from './known-certificates.ts';
 import { createWatch, type Watch } from './watch.ts';
 
 /** Pause before a failed check is polled again, long enough for a short packet loss to pass. */
@@ -290,11 +293,20 @@ export const pollUntilSettled = async (
     isOnce: true,
     cluster: evaluator.cluster,
     observe: (observation) => evaluator.pendingObservations.push(observation),
-    wrapProbe: (probe) => async (target, signal) => {
-      const result = await probeAfterLogin(probe, target, signal);
-      results.get(target.id)?.push(result);
-      if (failureOf(target, result) !== undefined) context.onProblem?.();
-      return result;
+    wrapProbe: (probe, nodes) => {
+      const checkDates = withPassivePortChecks({
+        probe,
+        connection: (node) => connections?.connection(node),
+        intervalMs: config.poll.intervalMs,
+        clock,
+        certificates: knownCertificatesOf(config, nodes, clock),
+      });
+      return async (target, signal) => {
+        const result = await probeAfterLogin(isDatesCheck(target.spec) ? checkDates : probe, target, signal);
+        results.get(target.id)?.push(result);
+        if (failureOf(target, result) !== undefined) context.onProblem?.();
+        return result;
+      };
     },
   });
 

@@ -12,7 +12,7 @@ import type { NodeName } from '../model/inventory.ts';
 import type { ProbeResult } from '../model/observation.ts';
 import type { Prober } from '../observe/checks/prober.ts';
 import type { ChosenCheck, ProbedMember, SendProbe } from './chosen-check.ts';
-import { LOOPBACK, readsRole, routesToPort } from './chosen-check.ts';
+import { asDatesCheck, LOOPBACK, readsRole, routesToPort } from './chosen-check.ts';
 import type { DraftService } from './draft.ts';
 import {
   findHealthPage,
@@ -213,6 +213,17 @@ const unreachablePortChecks = (
 const tcpChecks = (ports: readonly number[], node: NodeName, session: ProbeSession): readonly ChosenCheck[] =>
   ports.map((port): ChosenCheck => {
     const check = session.withRoute({ id: ports.length === 1 ? 'port' : `port-${port}`, kind: 'tcp', port });
+    const expiredResult = session.expiredResults.get(port);
+    // A health page may be found on another member, or once the certificate is renewed.
+    if (expiredResult !== undefined) {
+      const source = `its certificate on ${node} is not valid`;
+      return {
+        check: asDatesCheck(check),
+        source,
+        isProvisional: true,
+        response: probeSummary(expiredResult),
+      };
+    }
     if (!session.hasUntrustedCertificate) return { check, source: `${node} listens there` };
     const source =
       'its health is unknown, because its certificate has an unknown CA. Remedy: add that CA to tls.ca';

@@ -24,6 +24,8 @@ export type ChosenCheck = {
   readonly response?: string;
   /** The port listens on all addresses, and answers neither this host nor other nodes. */
   readonly isClosed?: true;
+  /** The port is checked only for its certificate, so it says nothing about a firewall. */
+  readonly isForCertificate?: true;
   /** The program accepts no connections on the port. */
   readonly acceptsNoConnections?: true;
 };
@@ -34,6 +36,24 @@ export type SendProbe = (check: CheckDefinition) => Promise<ProbeResult>;
 /** Returns true if the check reads whether a member is the leader. */
 export const readsRole = (check: CheckDefinition): boolean =>
   'fields' in check && check.fields?.some(({ role }) => role === 'member-role') === true;
+
+/** Returns the check that reads the dates of the certificate at the address of a check. */
+export const asDatesCheck = ({
+  id,
+  port,
+  host,
+  nodes,
+  site,
+}: Omit<CheckDefinition, 'kind'>): CheckDefinition => ({
+  id,
+  kind: 'tcp',
+  port,
+  ...(host !== undefined && { host }),
+  ...(nodes !== undefined && { nodes }),
+  ...(site !== undefined && { site }),
+  tls: true,
+  onlyDates: true,
+});
 
 export const LOOPBACK = '127.0.0.1';
 

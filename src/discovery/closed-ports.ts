@@ -19,7 +19,8 @@ const MAX_ADDRESSES = 3;
 /** Returns the active checks whose port does not listen on loopback only. */
 const publicPortChecks = ({ localPorts }: DraftService, choices: readonly ChosenCheck[] = []) =>
   choices.filter(
-    ({ check, isOff }) => !isOff && check.kind !== 'command' && !localPorts.includes(check.port),
+    ({ check, isOff, isForCertificate }) =>
+      !isOff && check.kind !== 'command' && !isForCertificate && !localPorts.includes(check.port),
   );
 
 /** Sets `isClosed` on each check that goes over ssh if other nodes cannot reach its port on `node` either. */

@@ -49,6 +49,9 @@ export const protocolOf = ({ kind }: CheckDefinition): string =>
 export const isProbeTimeout = (result: ProbeResult): boolean =>
   !result.ok && result.failure.kind === 'timeout';
 
+export const isCertificateExpired = (result: ProbeResult): boolean =>
+  !result.ok && result.failure.kind === 'tls-expired';
+
 /** The server has returned the requested page, whatever that says about its health. */
 const isHttpOk = (result: ProbeResult): boolean => probeHttpStatus(result) === 200;
 
@@ -123,6 +126,18 @@ const isHangingPage = async (
   return variant.port === defaultCheck.port || (fitsAnyPort && (await isWebServer(variant, probe)));
 };
 
+/**
+ * Whether a web check has failed on the dates of the certificate, on a port where the program is expected to serve it.
+ * That proves TLS, so the check is kept and fails, as the requests of all clients do.
+ */
+const isBehindExpiredCertificate = (
+  defaultCheck: CheckDefinition,
+  port: number,
+  result: ProbeResult,
+): boolean =>
+  isCertificateExpired(result) &&
+  (port === defaultCheck.port || isFrontPage(checkSchema.parse(defaultCheck)));
+
 /** Tries a check of known software on one port, with both HTTP schemes; undefined if the port does not serve it. */
 const tryCheckOnPort = async (
   check: CheckDefinition,
@@ -134,6 +149,7 @@ const tryCheckOnPort = async (
     const result = await probe(variant);
     // A check that hangs must not move to another port, which would hide the fault.
     if (await isHangingPage(check, variant, result, probe)) return { check: variant, isRedirect: false };
+    if (isBehindExpiredCertificate(check, port, result)) return { check: variant, isRedirect: false };
     const mayBeWrongScheme =
       (isBadRequest(result) && !expectsBadRequest(check)) ||
       (!identifiesProgram(variant, result) && probeHttpStatus(result) === 0);

@@ -1,6 +1,7 @@
 /** The rules for which listening ports discovery may probe and put into a topology. Pure. */
 
 import type { NodeName } from '../model/inventory.ts';
+import { isUsualTlsPort } from '../observe/servers/addresses.ts';
 import type { DraftService } from './draft.ts';
 import type { FoundUnit } from './found-unit.ts';
 
@@ -36,6 +37,14 @@ const PORTS_BY_PROTOCOL: Readonly<Record<string, readonly number[]>> = {
   clusters: [2181, 2888, 3888, 6641, 6642, 6817, 6818, 6819],
 };
 export const NON_HTTP_PORTS: ReadonlySet<number> = new Set(Object.values(PORTS_BY_PROTOCOL).flat());
+
+/** The usual ports of protocols that begin with a TLS handshake, such as IMAPS, LDAPS and AMQPS. */
+const TLS_PORTS: ReadonlySet<number> = new Set([
+  465, 563, 636, 853, 990, 993, 995, 2376, 3269, 4460, 5061, 5223, 5671, 6380, 6514, 6697, 8883, 15671, 61617,
+]);
+
+/** Whether a handshake may be the first thing that is sent to the port. */
+export const isTlsByConvention = (port: number): boolean => isUsualTlsPort(port) || TLS_PORTS.has(port);
 
 /** The start of Linux's ephemeral port range. A program gets a different one of these ports at each start. */
 export const FIRST_EPHEMERAL_PORT = 32_768;

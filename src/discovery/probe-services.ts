@@ -11,6 +11,7 @@ import type { UnitName } from '../model/topology.ts';
 import type { Prober } from '../observe/checks/prober.ts';
 import { linesOf } from '../observe/collect/parts.ts';
 import { ABANDONED_COMMAND } from '../observe/sockets/unused-ports.ts';
+import { withCertificateChecks } from './choose-certificates.ts';
 import { chooseChecksAmongMembers } from './choose-checks.ts';
 import { chooseCommands } from './choose-commands.ts';
 import { chooseSites } from './choose-sites.ts';
@@ -25,6 +26,7 @@ import { type GroupReport, queryMemberGroup } from './groups.ts';
 import { avoidingHeldPorts } from './held-ports.ts';
 import type { SeenPort } from './node-queries.ts';
 import { probeSummary } from './port-probing.ts';
+import { PortProtocols } from './port-protocols.ts';
 import { stablePorts } from './port-rules.ts';
 import { runAndParse } from './read-nodes.ts';
 import { isBooting } from './settling.ts';
@@ -107,7 +109,7 @@ const mergeSiteChecks = (
   ];
 };
 
-/** Chooses the checks of a service's sites, ports and commands. `firstMember` is the member that is probed first. */
+/** Chooses the checks of a service's sites, ports, certificates and commands. `firstMember` is the member that is probed first. */
 const probeForChecks = async (
   state: DiscoveryState,
   service: DraftService,
@@ -115,7 +117,9 @@ const probeForChecks = async (
   members: readonly ProbedMember[],
 ): Promise<readonly ChosenCheck[]> => {
   const { signal } = state.options;
-  const prober = proberFor(state, service.unit.unit);
+  const unitProber = proberFor(state, service.unit.unit);
+  const protocols = new PortProtocols(service, currentFindings(state));
+  const prober = protocols.watch(unitProber);
   const probedService: DraftService = service.software?.hasNoChecks
     ? { ...service, software: undefined }
     : service;
@@ -136,13 +140,27 @@ const probeForChecks = async (
       ? choosePortChecks(prober)
       : avoidingHeldPorts(prober, { listQueues, hasClients }, choosePortChecks),
   ]);
-  const networkChecks = await markClosedPorts(
+  const portAndSiteChecks = await markClosedPorts(
     service,
     firstMember.node,
     mergeSiteChecks(siteChecks, portChecks),
     currentFindings(state),
     (target) => prober.probe(target, signal),
   );
+  const isKnownToAccept = (target: CheckTarget): boolean =>
+    protocols.acceptingPorts.has(target.port) || hasClients(target);
+  const addCertificateChecks = (portProber: Prober) =>
+    withCertificateChecks({
+      service: probedService,
+      members: [firstMember, ...members.filter((member) => member !== firstMember)],
+      nodes: currentFindings(state),
+      choices: portAndSiteChecks,
+      protocols,
+      probe: (member, check) => portProber.probe(probeTargetOf(service.name, member, check), signal),
+    });
+  const networkChecks = await (service.software
+    ? addCertificateChecks(unitProber)
+    : avoidingHeldPorts(unitProber, { listQueues, hasClients: isKnownToAccept }, addCertificateChecks));
   // The programs that the commands need are inside a container.
   if (isContainer(service.unit.unit)) return networkChecks;
   return [...networkChecks, ...(await chooseCommands(service, firstMember, networkChecks, prober, signal))];

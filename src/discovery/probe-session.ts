@@ -11,7 +11,7 @@ import {
   type SendProbe,
 } from './chosen-check.ts';
 import type { DraftService } from './draft.ts';
-import { isProbeTimeout, probeHttpStatus } from './port-probing.ts';
+import { isCertificateExpired, isProbeTimeout, probeHttpStatus } from './port-probing.ts';
 
 const requestKey = ({ id, kind, port }: CheckDefinition): string => `${id} ${kind} ${port}`;
 
@@ -25,6 +25,8 @@ export class ProbeSession {
   /** Some request, other than a bare TCP connection, has ended without a timeout. */
   hasResponded = false;
   hasUntrustedCertificate = false;
+  /** By port, a request that has failed on the dates of the certificate. */
+  readonly expiredResults = new Map<number, ProbeResult>();
   readonly #service: DraftService;
   readonly #send: SendProbe;
   readonly #lastResults = new Map<string, ProbeResult>();
@@ -56,6 +58,7 @@ export class ProbeSession {
     if (this.#service.software?.isLoadBalancer && result.response === undefined)
       this.#cachedFailures.set(key, result);
     this.hasUntrustedCertificate ||= !result.ok && result.failure.kind === 'tls-untrusted';
+    if (isCertificateExpired(result)) this.expiredResults.set(check.port, result);
     if (!result.ok && [401, 403].includes(probeHttpStatus(result)))
       this.unauthorisedChecks.set(check.id, this.withRoute(check));
     return result;

@@ -4,8 +4,9 @@
  * gets HTTP.
  *
  * A request is withheld for the first of these reasons that applies:
- * 1. It is plain HTTP, and the unit's configuration says that the port uses TLS.
- * 2. The program has no known checks, and the protocol test rules the request out (`substituteResult`).
+ * 1. It is plain HTTP, and the unit's configuration or an earlier handshake says that the port uses TLS. A bare
+ *    connection to a port that has presented a certificate becomes a handshake.
+ * 2. The port's protocol is unknown, and the protocol test rules the request out (`substituteResult`).
  * 3. The same request was rejected recently, or has shown that the port has another protocol (`savedRejection`).
  * 4. A program that answers empty requests does not do so in HTTP on an unusual port (`probeIfHttp`).
  */
@@ -16,12 +17,14 @@ import * as z from 'zod';
 import { jsonFormat, openStateFile } from '../config/state-file.ts';
 import { knownSoftware } from '../config/topology/known-software.ts';
 import { isFailureStatus, NONEXISTENT_PATH } from '../logs/console-requests.ts';
+import { isDatesCheck } from '../model/checks/certificates.ts';
 import type { CheckTarget } from '../model/inventory.ts';
 import { isJsonObject } from '../model/json.ts';
 import type { ProbeResult } from '../model/observation.ts';
 import { probeFailure } from '../observe/checks/failure.ts';
 import type { Prober } from '../observe/checks/prober.ts';
 import type { FoundUnit } from './found-unit.ts';
+import { isTlsByConvention } from './port-rules.ts';
 
 type Probe = Prober['probe'];
 const resultSchema = z.custom<ProbeResult>((value) => isJsonObject(value) && isJsonObject(value.phases));
@@ -50,6 +53,7 @@ const GREETING_MS = 200;
  */
 const isRejection = (result: ProbeResult, isUsualPort: boolean): boolean => {
   const { response } = result;
+  if (result.ok && result.certificate?.wantsClientCertificate) return true;
   if (response?.kind === 'http')
     return response.status >= 400 && response.status !== 429 && !isFailureStatus(response.status);
   const kind = result.ok ? undefined : result.failure.kind;
@@ -86,6 +90,11 @@ const ruledOutBy = (result: ProbeResult): readonly string[] => {
   const isPlainText = /[a-z]{4}/iu.test(body);
   return isPlainText ? ['http', 'https'] : ['http'];
 };
+
+/** Whether the result of a `protocolTest` rules out a handshake. A web server with TLS answers the test with 400. */
+const rulesOutTls = (result: ProbeResult): boolean =>
+  ruledOutBy(result).includes('https') ||
+  (result.response?.kind === 'text' && /^HTTP\/\S+ (?!400)/u.test(result.response.body));
 
 /** Whether a request in HTTP or TLS has got an answer that is neither, or has been dropped. */
 const showsOtherProtocol = ({ spec, greetingMs }: CheckTarget, result: ProbeResult): boolean => {
@@ -193,23 +202,64 @@ export const skipRejected = (probe: Probe, file: string, now: () => number, sett
   const substituteResult = async (target: CheckTarget, signal: AbortSignal, unit?: FoundUnit) => {
     const test = protocolTest(target);
     const { kind } = target.spec;
-    const result = kind === 'http' ? await send(test, signal, unit) : savedRejection(test, unit);
+    const result = kind !== 'https' ? await send(test, signal, unit) : savedRejection(test, unit);
     if (result === undefined) return undefined;
     // The request would time out as well. Only the timeout of a program that ignores HTTP is remembered.
     if (!result.ok && result.failure.kind === 'timeout' && result.phases.firstByteMs === undefined)
       return result;
-    return ruledOutBy(result).includes(kind) ? { ...NOT_SENT, atMs: now() } : undefined;
+    const isRuledOut = kind === 'tcp' ? rulesOutTls(result) : ruledOutBy(result).includes(kind);
+    return isRuledOut ? { ...NOT_SENT, atMs: now() } : undefined;
   };
 
-  return async (target: CheckTarget, signal: AbortSignal, unit?: FoundUnit): Promise<ProbeResult> => {
+  /** The key of the fact that a port has presented a certificate in this run of its unit. */
+  const tlsKeyOf = ({ node, holder = node, port }: CheckTarget, unit: FoundUnit | undefined): string =>
+    hash('sha256', JSON.stringify(['tls', holder, port, unit?.unit, unit?.readyUs]));
+
+  /** Tests whether a port with TLS accepts connections. Its server may log a connection without a handshake. */
+  const connectWithTls = async (
+    target: CheckTarget,
+    signal: AbortSignal,
+    unit?: FoundUnit,
+  ): Promise<ProbeResult> => {
+    const spec = {
+      id: 'port',
+      kind: 'tcp',
+      port: target.port,
+      host: target.spec.host,
+      tls: true,
+      onlyDates: true,
+    } as const;
+    const { atMs, phases, fromNode, certificate } = await send({ ...target, spec }, signal, unit);
+    if (certificate === undefined) return send(target, signal, unit);
+    return { ok: true, atMs, phases, fromNode, certificate, response: { kind: 'tcp' } };
+  };
+
+  const sendUnlessWithheld = async (target: CheckTarget, signal: AbortSignal, unit?: FoundUnit): Promise<ProbeResult> => {
+    const { spec, port } = target;
+    const hasCertificate = now() < (rejections.get(tlsKeyOf(target, unit))?.untilMs ?? 0);
+    const isTls =
+      hasCertificate || unit?.configuration?.sites.some((site) => site.isTls && site.port === port);
     // A server logs plain HTTP on a port for TLS as a failed handshake.
-    const isTls = unit?.configuration?.sites.some((site) => site.isTls && site.port === target.port);
-    if (isTls && target.spec.kind === 'http') return { ...NOT_SENT, atMs: now() };
+    if (isTls && spec.kind === 'http') return { ...NOT_SENT, atMs: now() };
+    if (hasCertificate && spec.kind === 'tcp' && !spec.tls) return connectWithTls(target, signal, unit);
     const software = unit && knownSoftware(unit.unit, unit.program);
-    const needsProtocolTest =
-      (software === undefined || software.hasNoChecks) && target.spec.kind.startsWith('http');
+    const expectsTls =
+      isTls || isTlsByConvention(port) || software?.checks.some((check) => check.port === port);
+    const needsProtocolTest = isDatesCheck(spec)
+      ? !expectsTls
+      : (software === undefined || software.hasNoChecks) && spec.kind.startsWith('http');
     return (
       (needsProtocolTest && (await substituteResult(target, signal, unit))) || send(target, signal, unit)
     );
+  };
+
+  return async (target: CheckTarget, signal: AbortSignal, unit?: FoundUnit): Promise<ProbeResult> => {
+    const result = await sendUnlessWithheld(target, signal, unit);
+    // The configuration of a web server says which ports use TLS, also after a reload has changed that.
+    if (result.certificate === undefined || unit?.configuration !== undefined) return result;
+    const tlsKey = tlsKeyOf(target, unit);
+    if (now() >= (rejections.get(tlsKey)?.untilMs ?? 0))
+      saveRejection(tlsKey, { ...NOT_SENT, atMs: now() }, PAUSE.maxMs);
+    return result;
   };
 };

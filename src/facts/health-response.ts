@@ -37,7 +37,7 @@ export const isRejectingConnections = (kind: string | undefined): boolean =>
  * Converts the failure of a check to the reason for a verdict. `interpretResponse` gives the details of a wrong
  * response.
  */
-export const failureReason = ({ kind, detail }: Failure): Reason => {
+export const failureReason = ({ kind, detail, isEarly }: Failure): Reason => {
   switch (kind) {
     case 'timeout':
     case 'refused':
@@ -52,7 +52,7 @@ export const failureReason = ({ kind, detail }: Failure): Reason => {
     case 'tls-expired':
     case 'tls-untrusted':
     case 'tls-name':
-      return { kind: 'certificate', failure: kind };
+      return { kind: 'certificate', failure: kind, ...(isEarly && { isEarly }) };
     case 'protocol':
     case 'too-large':
     case 'no-tls':

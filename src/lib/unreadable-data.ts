@@ -13,6 +13,7 @@ export const STORED_DATA = {
   // The id leads to the history, the services and the maintenance of the cluster.
   identity: { name: 'the stored id of a cluster', guardsActions: true },
   rejections: { name: 'the list of rejected requests', guardsActions: false },
+  certificates: { name: 'the list of known certificates', guardsActions: false },
   recording: { name: 'the recording', guardsActions: false },
   trust: { name: 'the stored trust of this configuration', guardsActions: false },
 } as const;

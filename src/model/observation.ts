@@ -9,6 +9,7 @@ import { balancerPoolsSchema, balancerReadingSchema } from './backends.ts';
 import { stopAnswerSchema } from './before-stop.ts';
 import { blindSpotSchema } from './blind-spot.ts';
 import { cloudInitSchema, jobQueueSchema } from './boot-facts.ts';
+import { certificateFilesSchema } from './certificate-files.ts';
 import { configTestResultSchema } from './config-test.ts';
 import { containerSchema } from './container-schema.ts';
 import { diagnosticsSchema } from './diagnostics.ts';
@@ -391,6 +392,7 @@ export const nodeResultsSchema = z.object({
   limits: limitsSchema,
   diagnostics: diagnosticsSchema,
   followUps: followUpsSchema,
+  certificateFiles: certificateFilesSchema,
   /** This answer comes from the audit file, not from the node. */
   maintenance: z.array(maintenanceSchema),
   /** These five also come from the audit file. `ownStops` are the windows that this operator's stops have begun. */

@@ -62,6 +62,10 @@ const certificateSchema = z.object({
   fingerprint: z.string().optional(),
   notBeforeMs: z.number(),
   notAfterMs: z.number(),
+  /** The expiry of the intermediate CA that has signed it, if that is earlier than its own. */
+  issuerNotAfterMs: z.number().optional(),
+  /** The server has asked for a certificate of the client, too. Known only for a check of the dates. */
+  wantsClientCertificate: z.literal(true).optional(),
 });
 export type Certificate = Shape<typeof certificateSchema>;
 
@@ -87,6 +91,8 @@ export const probeResultSchema = z.discriminatedUnion('ok', [
       detail: z.string(),
       /** With `not-run`: the check would have started its service through a socket unit. */
       isWithheld: z.literal(true).optional(),
+      /** With `tls-expired`: the certificate is not valid yet. */
+      isEarly: z.literal(true).optional(),
     }),
   }),
 ]);

@@ -5,11 +5,12 @@
 
 import { certificateKey } from '../../facts/health-response.ts';
 import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
-import { groupsOf, unanimous } from '../../model/collections.ts';
+import { type Group, groupsOf, unanimous } from '../../model/collections.ts';
 import { instanceSubject, nodeSubject } from '../../model/finding.ts';
-import { suspectInstances } from '../../model/lookup.ts';
+import { explainedBy, instancesAmong, suspectInstances } from '../../model/lookup.ts';
 import type { TlsFailure } from '../../model/reason.ts';
 import { plural } from '../../model/text/phrases.ts';
+import { certificateFileState, type FileState, loadSteps, loadVerbOf } from '../steps/certificates.ts';
 import type { Detection, Detector } from './detector.ts';
 
 /** The texts of each failure: a short reason, and the predicates for one certificate and for several. */
@@ -19,6 +20,8 @@ const TEXTS: Readonly<Record<TlsFailure, Readonly<Record<'label' | 'singular' | 
   'tls-name': { label: 'wrong name', singular: 'names another host', plural: 'name other hosts' },
 };
 
+const EARLY_TEXTS = { label: 'not yet valid', singular: 'is not yet valid', plural: 'are not yet valid' };
+
 /** The key of the one group for all certificates that affect several services. No service has this name. */
 const SHARED_BY_SERVICES = '';
 
@@ -27,12 +30,16 @@ type BadCertificate = {
   readonly failure: TlsFailure;
   /** Identifies the certificate. If that is not known, each node counts as having one of its own. */
   readonly key: string;
+  /** The certificate is not valid yet. */
+  readonly isEarly: boolean;
+  readonly file: FileState | undefined;
 };
 
 const isTlsFailure = (kind: string | undefined): kind is TlsFailure => kind !== undefined && kind in TEXTS;
 
 /** Returns the instance's bad certificate, or nothing unless all of its failing checks have TLS failures. */
-const badCertificateOf = (instance: InstanceState, { facts }: ClusterHealth): readonly BadCertificate[] => {
+const badCertificateOf = (instance: InstanceState, cluster: ClusterHealth): readonly BadCertificate[] => {
+  const { facts } = cluster;
   const results = instance.checks
     .filter(({ verdict }) => verdict === 'failing' || verdict === 'degraded')
     .map(({ id }) => facts.checks.get(id)?.last);
@@ -40,32 +47,49 @@ const badCertificateOf = (instance: InstanceState, { facts }: ClusterHealth): re
     result?.ok === false ? result.failure.kind : undefined,
   );
   if (!isTlsFailure(failure) || !otherFailures.every(isTlsFailure)) return [];
-  const certificate = results[0]?.certificate;
-  return [{ instance, failure, key: (certificate && certificateKey(certificate)) ?? instance.node }];
+  const [first] = results;
+  const key = (first?.certificate && certificateKey(first.certificate)) ?? instance.node;
+  const isEarly = first?.ok === false && first.failure.isEarly === true;
+  return [{ instance, failure, key, isEarly, file: certificateFileState(instance, cluster) }];
+};
+
+/** What a person has to do about a certificate, and why. */
+const remedyFor = ({ instance, failure, isEarly, file }: BadCertificate): { verb: string; why?: string } => {
+  if (failure !== 'tls-expired') return { verb: 'replace' };
+  if (isEarly) return { verb: 'reissue', why: 'not valid yet: check the clocks of its CA and of this host' };
+  const load = loadVerbOf(instance);
+  if (file?.kind === 'renewed')
+    return { verb: 'replace', why: `if a ${load} does not help, the service uses another file` };
+  if (file?.kind === 'expired')
+    return { verb: 'renew', why: `${file.file.path} has expired; then ${load} the service` };
+  return load === 'reload'
+    ? { verb: 'renew', why: 'if a reload does not help; then reload again' }
+    : { verb: 'renew', why: 'expired; if its file was already renewed, restart the service' };
 };
 
 /** Builds one detection. Its subjects are the instances if they share a service, and else their nodes. */
-const describeCertificates = (badCertificates: readonly BadCertificate[], failure: TlsFailure): Detection => {
+const describeCertificates = (badCertificates: Group<BadCertificate>, failure: TlsFailure): Detection => {
   const instances = badCertificates.map(({ instance }) => instance);
   const nodes = [...new Set(instances.map(({ node }) => node))];
   const service = unanimous(instances.map((instance) => instance.service));
   const isSingleCertificate = new Set(badCertificates.map(({ key }) => key)).size === 1;
   const noun = isSingleCertificate ? 'certificate' : 'certificates';
-  const isExpired = failure === 'tls-expired';
+  const isEarly = badCertificates.every((one) => one.isEarly);
+  const isExpired = failure === 'tls-expired' && !isEarly;
   const expiries = instances.flatMap(
     ({ certificateNotAfterMs }) => (isExpired && certificateNotAfterMs) || [],
   );
+  const { verb, why } = remedyFor(badCertificates.find(({ file }) => file?.kind !== 'renewed') ?? badCertificates[0]);
   const baseDetection: Detection = {
     subjects: instances.map(instanceSubject),
     coversUnexplained: instances,
-    reason: { kind: 'certificate', failure },
+    reason: { kind: 'certificate', failure, ...(isEarly && { isEarly }) },
     brokeAtMs: expiries.length === 0 ? undefined : Math.min(...expiries),
-    advice: (names) =>
-      `${isExpired ? 'renew' : 'replace'} the ${noun} of ${service ? `${service} on ` : ''}${names.nodes}`,
-    ...(isExpired && { adviceReason: 'expired; if its file was already renewed, reload the service' }),
+    advice: (names) => `${verb} the ${noun} of ${service ? `${service} on ` : ''}${names.nodes}`,
+    ...(why !== undefined && { adviceReason: why }),
   };
   if (service !== undefined) return baseDetection;
-  const texts = TEXTS[failure];
+  const texts = isEarly ? EARLY_TEXTS : TEXTS[failure];
   const count = plural(instances.length, nodes.length === 1 ? 'service' : 'instance');
   return {
     ...baseDetection,
@@ -83,8 +107,13 @@ const describeCertificates = (badCertificates: readonly BadCertificate[], failur
 export const certificate: Detector = {
   kind: 'certificate-invalid',
   title: 'Certificate not valid',
-  condition: 'A check meets a certificate that has expired, is not trusted or has the wrong name.',
+  condition:
+    'A check meets a certificate that has expired, is not yet valid, is not trusted or has the wrong name.',
   isCandidate: true,
+  steps: (cause, cluster) => {
+    const instances = [...instancesAmong(cluster, cause.subjects), ...explainedBy(cause, cluster)];
+    return loadSteps(cause, cluster, [...new Set(instances)]);
+  },
   detect: (cluster) => {
     const badCertificates = suspectInstances(cluster).flatMap((instance) =>
       badCertificateOf(instance, cluster),

@@ -8,6 +8,7 @@
  */
 
 import { nodeTimeAt } from '../../facts/node-clock.ts';
+import { expiryMsOf } from '../../model/checks/certificates.ts';
 import { isUnreachable } from '../../model/checks/failures.ts';
 import type { CheckFacts, InstanceState } from '../../model/cluster.ts';
 import { type Aspect, type Conditions, shownCondition } from '../../model/health-conditions.ts';
@@ -41,6 +42,7 @@ import {
 import { reasonCell, reasonText } from '../reasons/text.ts';
 import { withLostBackends } from './backends.ts';
 import { type EvaluatedCheck, evaluateCheck } from './check-verdict.ts';
+import { decidingChecks } from './dates-checks.ts';
 import {
   type Assessor,
   type InstanceInput,
@@ -364,9 +366,9 @@ const conditionsOf = (
 };
 
 const earliestCertificateExpiryMs = (facts: readonly CheckFacts[]): number | undefined => {
-  const expiryTimes = facts.flatMap(
-    ({ last, lastOk }) => (last?.certificate ?? lastOk?.certificate)?.notAfterMs ?? [],
-  );
+  const expiryTimes = facts
+    .flatMap(({ last, lastOk }) => last?.certificate ?? lastOk?.certificate ?? [])
+    .map(expiryMsOf);
   return expiryTimes.length === 0 ? undefined : Math.min(...expiryTimes);
 };
 
@@ -386,7 +388,7 @@ const evaluateSingleUnit = (input: InstanceInput): EvaluatedInstance => {
   const results = withLostBackends(input, unit, probeResults);
   const { role: titleRole } = innerReadingOf(input, unit);
   const notAfterMs = earliestCertificateExpiryMs(facts);
-  const conditions = conditionsOf(input, results, unit, notAfterMs);
+  const conditions = conditionsOf(input, decidingChecks(input, results), unit, notAfterMs);
   const { verdict, reason, stoppedWith, missingStep }: InstanceVerdict = shownCondition({ conditions });
   const isOk = verdict === 'ok';
   const outdatedAgeMs = isOk ? outdatedResponseAgeMs(input) : undefined;

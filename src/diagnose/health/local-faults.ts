@@ -6,6 +6,7 @@
  */
 
 import { isRejectingConnections } from '../../facts/health-response.ts';
+import { isDatesCheck } from '../../model/checks/certificates.ts';
 import type { ClusterFacts } from '../../model/cluster.ts';
 import { type Group, groupsOf } from '../../model/collections.ts';
 import type { Condition } from '../../model/health-conditions.ts';
@@ -14,7 +15,7 @@ import type { ProbeFailureKind } from '../../model/observation.ts';
 import type { LocalFaultKind } from '../../model/reason.ts';
 import { checksOn, dependentsOf, isHardDependency } from '../../model/topology/graph.ts';
 import type { Placement } from '../../model/topology/placements.ts';
-import type { ServiceName, Topology } from '../../model/topology.ts';
+import type { CheckSpec, ServiceName, Topology } from '../../model/topology.ts';
 import { isUp } from '../../model/unit-state.ts';
 import type { EvaluatedInstance } from './evaluate-instance.ts';
 import type { NodeContext } from './evaluation-input.ts';
@@ -105,6 +106,30 @@ const failsTlsEverywhere = (
     )
   );
 };
+
+/**
+ * Whether the certificate of some node has ever been verified. Until then, an unknown CA is only missing from the
+ * configuration. A site does not count: its CA is usually a public one, and discovery remembers whether it was trusted.
+ */
+const knowsCaOfNodes = ({ facts }: Input): boolean =>
+  facts.checks
+    .values()
+    .some(
+      ({ target: { spec }, lastOk, lastResponse }) =>
+        (lastOk ?? lastResponse) !== undefined && verifiesNode(spec),
+    );
+
+/** Whether the check passes only if this host trusts the CA of the node. */
+const verifiesNode = (spec: CheckSpec): boolean =>
+  (spec.kind === 'https' || ('tls' in spec && spec.tls === true)) &&
+  !(spec.site || spec.allowUnknownCa || isDatesCheck(spec));
+
+/** Whether the instance fails only because this host does not trust its CA. */
+const hasUnknownCa = ({ place, failure }: FailingInstance, { facts }: Input): boolean =>
+  failure === 'tls-untrusted' &&
+  place.checks
+    .flatMap((id) => facts.checks.get(id) ?? [])
+    .every(({ target, last }) => last?.ok !== false || verifiesNode(target.spec));
 
 /** Every node with checks is reachable over ssh, and none of its checks gets an answer. */
 const isSilentEverywhere = ({ places, contexts }: Input): boolean => {
@@ -234,6 +259,9 @@ export const localFaultsByPlacement = (input: Input): ReadonlyMap<number, LocalF
     assignFaults(failing, ({ failure }) => (failure === 'timeout' ? 'silence' : undefined));
   if (failsTlsEverywhere(input, failing))
     assignFaults(failing, ({ place }) => tlsFaultOf(place, input.facts));
+  // During a first boot, only one service may be up so far.
+  if (!knowsCaOfNodes(input))
+    assignFaults(failing, (candidate) => (hasUnknownCa(candidate, input) ? 'authority' : undefined));
   if (isRefusedEverywhere(input, failing)) assignFaults(failing, () => 'port');
   if (isSlowEverywhere(input, failing))
     assignFaults(failing, ({ failure }) => (failure === 'slow' ? 'slow' : undefined));

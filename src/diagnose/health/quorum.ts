@@ -48,13 +48,15 @@ export type Member = Pick<
 export const votesNeeded = (expected: number): number => Math.floor(expected / 2) + 1;
 
 /**
- * True if the member may be voting although we cannot observe it: it has no recent poll, or rejects new connections
- * from this host. A member on an unreachable node does not count.
+ * True if the member may be voting although we cannot observe it: it has no recent poll, rejects new connections
+ * from this host, or has a certificate that this host refuses. A member on an unreachable node does not count.
  */
 const mayVoteUnobserved = (member: Member): boolean =>
   !isVoting(member) &&
   (member.verdict === 'unknown' ||
-    member.checks?.some(({ reason }) => reason?.kind === 'connections-rejected') === true) &&
+    member.checks?.some(
+      ({ reason }) => reason?.kind === 'connections-rejected' || reason?.kind === 'certificate',
+    ) === true) &&
   !member.unreachable;
 
 /** True if the member has no leader yet because it boots, starts, or is in an election within its start time. */

@@ -78,7 +78,10 @@ export const CHECK_ROWS: ReasonRows<CheckReason> = {
     text: ({ ms }) => (ms === undefined ? 'slow' : `slow ${formatLatency(ms)}`),
     cell: ({ ms }) => (ms === undefined ? 'slow' : formatLatency(ms)),
   },
-  certificate: { text: ({ failure }) => CERTIFICATE_TEXTS[failure], cell: 'cert' },
+  certificate: {
+    text: ({ failure, isEarly }) => (isEarly ? 'certificate not yet valid' : CERTIFICATE_TEXTS[failure]),
+    cell: 'cert',
+  },
   'no-answer': {
     text: ({ failure }) => NO_RESPONSE_TEXTS[failure],
     cell: ({ failure }) => (failure === 'dns' ? 'no name' : NO_RESPONSE_TEXTS[failure]),

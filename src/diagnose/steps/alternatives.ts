@@ -15,6 +15,7 @@ import { isVoter } from '../../model/votes.ts';
 import { failedRequirementObstacle } from '../follow-ups/requirements.ts';
 import { concurrentLeadersOf } from '../health/split.ts';
 import { localFaultOfReason, reasonText } from '../reasons/text.ts';
+import { certificateFileState, loadVerbOf } from './certificates.ts';
 import { diskObstacle, obstacleOn } from './obstacles.ts';
 import { READ_LOG } from './proposal.ts';
 
@@ -88,12 +89,22 @@ const failedRequirement = ({ target, units, starts }: Plan, cluster: Cluster) =>
 
 type Target = Pick<InstanceState, 'service' | 'node'>;
 
+/** A restart helps against an expired certificate only if its file is renewed, and a reload is then enough. */
+const beforeLoadingCertificate = (instance: InstanceState, cluster: Cluster): Suggestion | undefined => {
+  const { service, node } = instance;
+  const state = certificateFileState(instance, cluster);
+  if (state?.kind === 'expired')
+    return { text: `put a new certificate on ${node} first: ${state.file.path} has expired, too` };
+  return state && loadVerbOf(instance) === 'reload'
+    ? { text: `reload ${service} on ${node}: that loads a renewed certificate, too` }
+    : undefined;
+};
+
 /** Suggests a manual repair if the instance has a fault that a restart does not fix. */
 const repairBeforeRestart = (target: Target, plan: Plan, cluster: Cluster): Suggestion | undefined => {
   const instance = instanceAt(cluster, target);
-  if ((instance?.certificateNotAfterMs ?? Infinity) <= cluster.atMs) {
-    return { text: `put a new certificate on ${target.node} first: a restart alone does not help` };
-  }
+  const certificateSuggestion = instance && beforeLoadingCertificate(instance, cluster);
+  if (certificateSuggestion !== undefined) return certificateSuggestion;
   const group = cluster.services.get(target.service) ?? {};
   if (concurrentLeadersOf(group).length > 0)
     return { text: `${splitRemedy(group)} first: ${PARTITION_FIRST_REASON}` };

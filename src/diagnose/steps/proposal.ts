@@ -131,7 +131,7 @@ export const startPosition = (
 export const actionStep = (
   cause: Finding,
   cluster: Cluster,
-  verb: 'restart' | 'rerun' | 'thaw' | 'kill' | 'daemon-reload',
+  verb: 'restart' | 'reload' | 'rerun' | 'thaw' | 'kill' | 'daemon-reload',
   target: Subject,
 ): Proposal | undefined => {
   const unit = subjectUnitName(cluster, target);

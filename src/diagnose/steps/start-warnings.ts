@@ -24,6 +24,7 @@ import { failedStarts, predictedStartFailure } from '../health/next-start.ts';
 import { hostFaultText } from '../reasons/host-text.ts';
 import { reasonText } from '../reasons/text.ts';
 import { restartWarning, UNIT_NOTES } from '../reasons/unit-reasons.ts';
+import { certificateFileState } from './certificates.ts';
 
 /** Why a running unit would stay down after a restart; usually undefined. */
 export const predictedRestartFailure = (
@@ -60,11 +61,11 @@ export const peersWarning = ({ services, nodes }: Finding, cluster: Cluster): st
 };
 
 /** Warns that a restart alone does not repair the instance's certificate; usually undefined. */
-const certificateWarning = (instance: InstanceState | undefined, { facts }: Cluster): string | undefined => {
-  const results = instance?.checks.map(({ id }) => facts.checks.get(id)?.last) ?? [];
-  return results.some((result) => result?.ok === false && result.failure.kind === 'tls-expired')
-    ? 'its certificate has expired, so this helps only if the file was renewed'
-    : undefined;
+const certificateWarning = (instance: InstanceState | undefined, cluster: Cluster): string | undefined => {
+  const state = instance && certificateFileState(instance, cluster);
+  return state === undefined || state.kind === 'renewed'
+    ? undefined
+    : 'its certificate has expired, so this helps only if the file was renewed';
 };
 
 /** The one-line warning for a confirmation; usually undefined. Any node's shutdown counts, as it may cost a vote. */

@@ -148,10 +148,15 @@ const dns = checkKind({
   errorCode: ({ rcode }) => rcode,
 });
 
-/** Checks that a TCP port accepts connections, with TLS if the service speaks it there. */
+/**
+ * Checks that a TCP port accepts connections, with TLS if the service speaks it there. With `onlyDates`, the certificate
+ * may have any CA and any name. That is safe, because the check sends no data.
+ */
 const tcp = checkKind({
   names: ['tcp'],
-  settings: ({ flag }: SettingSchemas) => ({ tls: flag.exactOptional() }),
+  settings: ({ flag }: SettingSchemas) => ({ tls: flag.exactOptional(), onlyDates: flag.exactOptional() }),
+  validate: ({ tls, onlyDates }) =>
+    onlyDates && !tls ? ['has onlyDates, but does not use TLS', 'add tls: true'] : undefined,
   protocol: 'tcp',
   request: ({ tls }, host, port) => `${tls ? 'openssl s_client -connect' : 'tcp'} ${hostPort(host, port)}`,
   healthyResponse: (): TcpResponse => ({ kind: 'tcp' }),

@@ -1,5 +1,11 @@
 /** Reads a node's certificate into text that is safe to show, and describes what is wrong with it. */
-import { checkServerIdentity, type PeerCertificate, type TLSSocket } from 'node:tls';
+import {
+  checkServerIdentity,
+  type DetailedPeerCertificate,
+  type PeerCertificate,
+  type TLSSocket,
+} from 'node:tls';
+import { isCurrentAt, isDatesCheck } from '../../model/checks/certificates.ts';
 import type { CheckTarget } from '../../model/inventory.ts';
 import type { Certificate } from '../../model/observation.ts';
 import { formatDate } from '../../model/text/durations.ts';
@@ -34,12 +40,25 @@ const hexDigits = (text: string | undefined, shape: RegExp): string | undefined 
   return normalised !== undefined && shape.test(normalised) ? normalised : undefined;
 };
 
+/** A certificate as Node decodes it, with as much of its chain as is known. */
+export type Peer = PeerCertificate & Partial<Pick<DetailedPeerCertificate, 'issuerCertificate'>>;
+
+/**
+ * The expiry of the intermediate CA that has signed the certificate; Infinity without one. The rest of the chain proves
+ * nothing: servers often send an expired root or cross-certificate, for which clients have a replacement.
+ */
+const issuerExpiryMs = ({ issuerCertificate: issuer }: Peer): number => {
+  const isIntermediate = issuer && distinguishedName(issuer.subject) !== distinguishedName(issuer.issuer);
+  return (isIntermediate && Date.parse(issuer.valid_to)) || Number.POSITIVE_INFINITY;
+};
+
 /** Reads Node's peer certificate; undefined when there is none or its dates are invalid. */
-export const readCertificate = (peer: PeerCertificate): Certificate | undefined => {
+export const readCertificate = (peer: Peer): Certificate | undefined => {
   const notBeforeMs = Date.parse(peer.valid_from ?? '');
   const notAfterMs = Date.parse(peer.valid_to ?? '');
   if (Number.isNaN(notBeforeMs) || Number.isNaN(notAfterMs)) return undefined;
   const names = alternativeNames(peer.subjectaltname);
+  const issuerNotAfterMs = issuerExpiryMs(peer);
   return {
     subject: distinguishedName(peer.subject),
     issuer: distinguishedName(peer.issuer),
@@ -49,20 +68,52 @@ export const readCertificate = (peer: PeerCertificate): Certificate | undefined 
     fingerprint: hexDigits(peer.fingerprint256, FINGERPRINT),
     notBeforeMs,
     notAfterMs,
+    ...(issuerNotAfterMs < notAfterMs && { issuerNotAfterMs }),
   };
 };
 
-/** Returns the error for a rejected certificate, if any. With `allowUnknownCa`, only the dates and the name count. */
+/**
+ * Reads the certificate of a finished handshake. `verifiedPeer` is given if Node trusts the chain, and has therefore
+ * decoded it already, which is costly.
+ */
+export const readServerCertificate = (
+  socket: TLSSocket,
+  { spec }: CheckTarget,
+  nowMs: number,
+  verifiedPeer?: Peer,
+) => {
+  const peer = verifiedPeer ?? socket.getPeerCertificate(true);
+  const presented = readCertificate(peer);
+  if (presented === undefined) return { peer, certificate: undefined };
+  const { issuerNotAfterMs, ...leaf } = presented;
+  // Node lists the CA that the server has sent, even if OpenSSL has verified the chain with a newer one.
+  const isIssuerReplaced = socket.authorized && (issuerNotAfterMs ?? Infinity) <= nowMs;
+  const certificate: Certificate = {
+    ...(isIssuerReplaced ? leaf : presented),
+    // A client learns the server's signature algorithms only from a CertificateRequest.
+    ...(isDatesCheck(spec) && socket.getSharedSigalgs().length > 0 && { wantsClientCertificate: true }),
+  };
+  return { peer, certificate };
+};
+
+const errorWithCode = (code: string): Error =>
+  Object.assign(new Error(code.toLowerCase().replaceAll('_', ' ')), { code });
+
+/**
+ * Returns the error for a rejected certificate, if any. Wrong dates come first, because they need no CA. With
+ * `allowUnknownCa`, only the dates and the name count.
+ */
 export const certificateError = (
   socket: TLSSocket,
-  peer: PeerCertificate,
+  { peer, certificate }: ReturnType<typeof readServerCertificate>,
   { spec, serverName }: CheckTarget,
   nowMs: number,
-) => {
-  const isCurrent = Date.parse(peer.valid_from) <= nowMs && nowMs < Date.parse(peer.valid_to);
-  if (socket.authorized || (spec.allowUnknownCa && isCurrent)) return checkServerIdentity(serverName, peer);
-  const code = spec.allowUnknownCa ? 'CERT_HAS_EXPIRED' : String(socket.authorizationError);
-  return Object.assign(new Error(code.toLowerCase().replaceAll('_', ' ')), { code });
+): Error | undefined => {
+  if (!socket.authorized && !(certificate && isCurrentAt(certificate, nowMs)))
+    return errorWithCode('CERT_HAS_EXPIRED');
+  if (isDatesCheck(spec)) return undefined;
+  if (socket.authorized || spec.allowUnknownCa) return checkServerIdentity(serverName, peer);
+  return errorWithCode(String(socket.authorizationError));
 };
 
 /** Adds details from the certificate to a TLS failure; other failures are returned unchanged. */
@@ -77,7 +128,10 @@ export const withCertificate = (
   const { kind, detail } = failure;
   if (kind === 'tls-expired') {
     if (notBeforeMs > nowMs)
-      return probeFailure(kind, `certificate is not valid before ${formatDate(notBeforeMs)}`);
+      return {
+        ...probeFailure(kind, `certificate is not valid before ${formatDate(notBeforeMs)}`),
+        isEarly: true,
+      };
     if (notAfterMs <= nowMs) return probeFailure(kind, `certificate expired on ${formatDate(notAfterMs)}`);
     // The certificate itself is valid, so a CA certificate in its chain has expired.
     return probeFailure(kind, `${detail}: an authority of it, ${issuer}`);

@@ -7,15 +7,15 @@ import {
   connect,
   createSecureContext,
   getCACertificates,
-  type PeerCertificate,
   type SecureContext,
   type TLSSocket,
 } from 'node:tls';
 import type { Clock } from '../../lib/clock.ts';
+import { isDatesCheck } from '../../model/checks/certificates.ts';
 import type { CheckId, CheckTarget } from '../../model/inventory.ts';
 import type { Certificate, Phases, ProbeResult } from '../../model/observation.ts';
 import { type CheckSpec, ENTRY_POINT_SERVICE, type ServiceName } from '../../model/topology.ts';
-import { certificateError, readCertificate, withCertificate } from './certificate.ts';
+import { certificateError, type Peer, readServerCertificate, withCertificate } from './certificate.ts';
 import { openTcpConnection, type PendingConnect, type SshForwarder } from './connect.ts';
 import {
   ProbeError,
@@ -167,8 +167,7 @@ export const createDialler = ({ tls, credentials, clock, routeTo, objection }: D
     };
 
     const startTls = (tcp: Socket): void => {
-      // Decoding a certificate is costly, and Node has already done it if it trusts the chain.
-      let peer: PeerCertificate | undefined;
+      let verifiedPeer: Peer | undefined;
       const socket = connect({
         socket: tcp,
         // SNI does not allow IP addresses.
@@ -179,7 +178,7 @@ export const createDialler = ({ tls, credentials, clock, routeTo, objection }: D
         // The certificate is verified below: Node would abort the handshake, and cannot match an IP address.
         rejectUnauthorized: false,
         checkServerIdentity: (_name, certificate) => {
-          peer = certificate;
+          verifiedPeer = certificate;
           return undefined;
         },
       });
@@ -201,12 +200,12 @@ export const createDialler = ({ tls, credentials, clock, routeTo, objection }: D
       };
       socket.once('secureConnect', () => {
         connection.laps.tlsMs = lap();
-        peer ??= socket.getPeerCertificate();
-        connection.certificate = readCertificate(peer);
+        const presented = readServerCertificate(socket, target, clock.now(), verifiedPeer);
+        connection.certificate = presented.certificate;
         if (!mustKeepDefaultCurves && mayUseX25519(target) && hasNegotiatedX25519(socket))
           curveByCheck.set(target.id, 'X25519');
         connection.stage = 'response';
-        const error = insecure ? undefined : certificateError(socket, peer, target, clock.now());
+        const error = insecure ? undefined : certificateError(socket, presented, target, clock.now());
         // The server gets time to finish the handshake, because it would log a broken one as an error.
         if (error) {
           connection.socket = undefined;
@@ -214,6 +213,12 @@ export const createDialler = ({ tls, credentials, clock, routeTo, objection }: D
         }
         endHandshake(error);
       });
+      // With TLS 1.2, a server that wants a client certificate breaks off the handshake, but only after it has sent its
+      // own. The keys are derived in between, and the socket has forgotten the certificate by the time of its error.
+      if (isDatesCheck(spec))
+        socket.once('keylog', () => {
+          connection.certificate ??= readServerCertificate(socket, target, clock.now()).certificate;
+        });
       socket.on('error', endHandshake);
     };
 

@@ -1,5 +1,6 @@
 /** Keeps the HTTP connection of each health check open between its probes. */
 import { Client } from 'undici';
+import { expiryMsOf } from '../../model/checks/certificates.ts';
 import { hostPort } from '../../model/checks/kinds.ts';
 import type { CheckTarget } from '../../model/inventory.ts';
 import { type DialAttempt, type Dialler, type DiallerOptions, usesTls } from './dial.ts';
@@ -91,8 +92,9 @@ export const createChannelPool = (
     const channel = idleChannels.get(key);
     idleChannels.delete(key);
     // A new client would refuse a certificate that has expired meanwhile.
-    const notAfterMs = channel?.connection?.certificate?.notAfterMs ?? Infinity;
-    if (channel === undefined || tls.insecure || notAfterMs > clock.now()) return channel;
+    const certificate = channel?.connection?.certificate;
+    const expiryMs = certificate ? expiryMsOf(certificate) : Infinity;
+    if (channel === undefined || tls.insecure || expiryMs > clock.now()) return channel;
     void drop(channel);
     return undefined;
   };

@@ -2,8 +2,9 @@
 import type { Socket } from 'node:net';
 import type { Clock } from '../../lib/clock.ts';
 import { SHORT_BYTES } from '../../lib/try-read.ts';
+import { isCurrentAt, isDatesCheck } from '../../model/checks/certificates.ts';
 import type { CheckTarget } from '../../model/inventory.ts';
-import type { ProbeResult } from '../../model/observation.ts';
+import type { Certificate, ProbeResult } from '../../model/observation.ts';
 import type { Dialler } from './dial.ts';
 import {
   failureOf,
@@ -74,6 +75,19 @@ const runHandshake = (
     );
 };
 
+/** A check of the dates needs only the certificate, and not a server that accepts us as its client. */
+const outcomeOfError = (
+  error: Error,
+  { spec }: CheckTarget,
+  certificate: Certificate | undefined,
+  nowMs: number,
+): ProbeOutcome => {
+  if (!isDatesCheck(spec) || certificate === undefined) return { failure: failureOf(error) };
+  return isCurrentAt(certificate, nowMs)
+    ? { response: { kind: 'tcp' } }
+    : { failure: failureOf({ code: 'CERT_HAS_EXPIRED' }) };
+};
+
 /** Runs one TCP check and closes its connection. Rejects only if the configured certificates cannot be used. */
 export const probeTcp = (
   target: CheckTarget,
@@ -96,7 +110,8 @@ export const probeTcp = (
     };
 
     const connection = dialler.dial(target, (socket) => {
-      if (socket instanceof Error) return end({ failure: failureOf(socket) });
+      if (socket instanceof Error)
+        return end(outcomeOfError(socket, target, connection.certificate, clock.now()));
       if (handshake === undefined) {
         // Linger, because a greeting sent to a closed socket causes a reset, which the service logs as an error.
         const cancel = clock.after(LINGER_MS, () => socket.destroy());

@@ -2,6 +2,7 @@
 
 import { stopAnswersCollector } from '../checks/before-stop.ts';
 import type { Collector } from '../collect/collector.ts';
+import { certificateFilesCollector } from '../files/certificate-files.ts';
 import { logFilesCollector } from '../files/log-files-collector.ts';
 import { followUpsCollector } from '../follow-ups/follow-ups.ts';
 import { cloudInitCollector } from '../host/cloud-init.ts';
@@ -66,6 +67,7 @@ export const COLLECTORS: readonly Collector[] = [
   changesCollector,
   backlogCollector,
   followUpsCollector,
+  certificateFilesCollector,
   unitHistoryCollector,
   sudoLogCollector,
   unitListCollector,

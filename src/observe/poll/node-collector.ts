@@ -248,6 +248,8 @@ export const createNodeCollector = (
     notePortCheck: (unit: UnitName): void => void analyse({ kind: 'port-check', unit, atMs: clock.now() }),
     /** Whether the unit has logged an error for each such connection. */
     isSensitive: (unit: UnitName): boolean => analysis.echoes.sensitiveUnits.has(unit),
+    /** The newest snapshot; undefined before the first. */
+    lastSnapshot: (): NodeUnits | undefined => lastSnapshot,
     /** The watched units, and patterns for those that only the node knows. */
     units,
     collectors: COLLECTORS.filter(({ name, isOptIn }) => !isOptIn || optInCollectors.includes(name)).map(

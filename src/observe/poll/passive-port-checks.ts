@@ -2,10 +2,11 @@
  * Reduces the connections of plain TCP checks, because many programs log an error for each connection that sends
  * nothing. Once a port has accepted one, the node's own list of listening sockets replaces the next few. That list does
  * not reveal a firewall, so a real connection is still made as often as the other checks renew theirs, unless the
- * program is known to log an error for each.
+ * program is known to log an error for each. The list also replaces most handshakes of a check of a certificate's dates.
  */
 
 import type { Clock } from '../../lib/clock.ts';
+import { isDatesCheck } from '../../model/checks/certificates.ts';
 import type { CheckId, CheckTarget, NodeName } from '../../model/inventory.ts';
 import type { ProbeResult } from '../../model/observation.ts';
 import { DEFAULT_SLOW_MS, STABLE_INTERVAL_MS } from '../../model/topology/check-schedule.ts';
@@ -17,6 +18,7 @@ import { shellOn } from '../collect/shell.ts';
 import { parseSocketTable, type SocketRow } from '../sockets/sockets.ts';
 import type { SshConnection } from '../ssh/types.ts';
 import { waitAtMost } from '../ssh/wait.ts';
+import { type KnownCertificates, mayBeRejected } from './known-certificates.ts';
 import type { NodeCollector } from './node-collector.ts';
 
 const TIMEOUT_MS = 5000;
@@ -45,7 +47,7 @@ const NO_LIST_RETRY_MS = 300_000;
  */
 const mayUseList = ({ spec }: CheckTarget): boolean =>
   spec.kind === 'tcp' &&
-  spec.tls !== true &&
+  (spec.tls !== true || isDatesCheck(spec)) &&
   spec.intervalMs === undefined &&
   [undefined, '127.0.0.1', '::1', 'localhost', '{address}'].includes(spec.host);
 
@@ -60,6 +62,8 @@ export type PassivePortOptions = {
   readonly onConnect?: (target: CheckTarget) => void;
   /** Whether the program behind the port logs an error for each connection. */
   readonly isSensitive?: (target: CheckTarget) => boolean;
+  /** Without it, each poll of a certificate's dates makes a handshake. */
+  readonly certificates?: KnownCertificates;
 };
 
 /** Returns a test of whether each of our connections to a unit has caused an error in a log of its node. */
@@ -98,6 +102,7 @@ export const withPassivePortChecks = ({
   isStable,
   onConnect,
   isSensitive,
+  certificates,
 }: PassivePortOptions): Prober['probe'] => {
   const lastConnections = new Map<CheckId, LastConnection>();
   const periodOf = createRenewalPeriods(isStable);
@@ -137,8 +142,24 @@ export const withPassivePortChecks = ({
   const listingLimitMs = (target: CheckTarget): number =>
     isSensitive?.(target) ? TIMEOUT_MS : (target.spec.slowMs ?? DEFAULT_SLOW_MS);
 
-  return async (target, signal) => {
-    if (!mayUseList(target)) return probe(target, signal);
+  /** Repeats the result of the last handshake while that is valid and the port listens. */
+  const checkDates: Prober['probe'] = async (target, signal) => {
+    const recall = () => certificates?.recall(target, isSensitive?.(target) ? Infinity : periodOf(target, 0));
+    const atMs = clock.now();
+    const knownResult = recall();
+    const limitMs = mayBeRejected(knownResult) ? TIMEOUT_MS : listingLimitMs(target);
+    const listing =
+      knownResult && (await waitAtMost(listenersOf(target.node, signal), limitMs, signal, clock));
+    const isListed = listing?.kind === 'value' && listenAddressesOf(listing.value, target.port) !== '';
+    // A snapshot that has arrived meanwhile may show a restart.
+    const lastResult = isListed && recall();
+    if (lastResult) return { ...lastResult, atMs, response: { kind: 'tcp', isListed: true } };
+    const result = await connect(target, signal);
+    if (!signal.aborted) certificates?.remember(target, result);
+    return result;
+  };
+
+  const checkPort: Prober['probe'] = async (target, signal) => {
     const { slowMs = DEFAULT_SLOW_MS } = target.spec;
     const atMs = clock.now();
     const lastConnection = lastConnections.get(target.id);
@@ -166,5 +187,10 @@ export const withPassivePortChecks = ({
       lastConnections.set(target.id, { result, atMs: clock.monotonic(), listenAddresses });
     else lastConnections.delete(target.id);
     return result;
+  };
+
+  return (target, signal) => {
+    if (!mayUseList(target)) return probe(target, signal);
+    return isDatesCheck(target.spec) ? checkDates(target, signal) : checkPort(target, signal);
   };
 };

@@ -1,0 +1,81 @@
+/**
+ * Remembers the certificates that the checks of dates have read. Such a check needs a new handshake only rarely, because
+ * the date of expiry is known in advance, and a program usually loads another certificate at a start or a reload.
+ */
+
+import type { Clock } from '../../lib/clock.ts';
+import { areDatesChecksAuxiliary, isCurrentAt } from '../../model/checks/certificates.ts';
+import type { CheckTarget } from '../../model/inventory.ts';
+import type { ProbeResult } from '../../model/observation.ts';
+import type { Service } from '../../model/topology.ts';
+
+/** Some programs load a changed file by themselves, so a certificate is read again after this time, ms. */
+const REREAD_MS = 120_000;
+/** The same for a server that wants a client certificate. It logs each handshake that it rejects. */
+const REREAD_REJECTING_MS = 3_600_000;
+/** A server may still present its old certificate for this long after systemd has reported its reload, ms. */
+const RELOAD_MS = 1500;
+
+type PassedResult = ProbeResult & { readonly ok: true };
+export type CertificateEntries = readonly (readonly [key: string, result: PassedResult])[];
+
+/** Keeps the handshakes that a server has logged between runs, so that each `plasmatop status` does not add a line. */
+type CertificateStore = { readonly value?: CertificateEntries; readonly save: (entries: CertificateEntries) => unknown };
+
+type Options = {
+  readonly clock: Clock;
+  /** Called when the store is first needed. */
+  readonly openStore: () => CertificateStore;
+  readonly serviceOf: (target: CheckTarget) => Service | undefined;
+  /** The time since the unit was last started or reloaded, ms; undefined before the first snapshot of its node. */
+  readonly unchangedMs: (target: CheckTarget) => number | undefined;
+};
+
+export type KnownCertificates = ReturnType<typeof createKnownCertificates>;
+
+const keyOf = ({ instance, port, serverName }: CheckTarget): string => `${instance} ${port} ${serverName}`;
+
+/** Whether the server may have rejected the handshake, and logged that. */
+export const mayBeRejected = (result: ProbeResult | undefined): boolean =>
+  result?.certificate?.wantsClientCertificate === true;
+
+export const createKnownCertificates = ({ clock, openStore, serviceOf, unchangedMs }: Options) => {
+  let opened: { readonly store: CertificateStore; readonly results: Map<string, PassedResult> } | undefined;
+  const open = () => {
+    const store = opened?.store ?? openStore();
+    opened ??= { store, results: new Map(store.value) };
+    return opened;
+  };
+
+  const maxAgeMs = (target: CheckTarget, result: PassedResult, portCheckMs: number): number => {
+    if (mayBeRejected(result)) return REREAD_REJECTING_MS;
+    const service = serviceOf(target);
+    return service && !areDatesChecksAuxiliary(service) ? portCheckMs : REREAD_MS;
+  };
+
+  return {
+    /**
+     * Returns the last result of the check, unless a handshake is due. `portCheckMs` is the time between the connections
+     * of a check that also stands for an open port.
+     */
+    recall: (target: CheckTarget, portCheckMs: number): PassedResult | undefined => {
+      const result = open().results.get(keyOf(target));
+      if (result?.certificate === undefined || !isCurrentAt(result.certificate, clock.now()))
+        return undefined;
+      const ageMs = clock.now() - result.atMs;
+      const isOfThisRun = ageMs + RELOAD_MS <= (unchangedMs(target) ?? Infinity);
+      return isOfThisRun && ageMs >= 0 && ageMs < maxAgeMs(target, result, portCheckMs) ? result : undefined;
+    },
+    /** Notes the result of a handshake. After a failure, each poll makes another. */
+    remember: (target: CheckTarget, result: ProbeResult): void => {
+      const { store, results } = open();
+      const previous = results.get(keyOf(target));
+      if (result.ok) results.set(keyOf(target), result);
+      else results.delete(keyOf(target));
+      if (!mayBeRejected(previous) && !(result.ok && mayBeRejected(result))) return;
+      store.save(
+        [...results].filter(([, one]) => mayBeRejected(one) && clock.now() - one.atMs < REREAD_REJECTING_MS),
+      );
+    },
+  };
+};
