@@ -9,7 +9,11 @@ import type { CheckTarget } from '../model/inventory.ts';
 import { probeResultSchema } from '../model/probe-result.ts';
 import { serviceByName } from '../model/topology/graph.ts';
 import { elapsedOnNode, unitIn } from '../model/unit-state.ts';
-import { type CertificateEntries, createKnownCertificates, type KnownCertificates } from '../observe/poll/known-certificates.ts';
+import {
+  type CertificateEntries,
+  createKnownCertificates,
+  type KnownCertificates,
+} from '../observe/poll/known-certificates.ts';
 import type { NodeCollector } from '../observe/poll/node-collector.ts';
 
 const [passedResultSchema] = probeResultSchema.options;

@@ -294,13 +294,15 @@ export const pollUntilSettled = async (
     cluster: evaluator.cluster,
     observe: (observation) => evaluator.pendingObservations.push(observation),
     wrapProbe: (probe, nodes) => {
-      const checkDates = withPassivePortChecks({
-        probe,
-        connection: (node) => connections?.connection(node),
-        intervalMs: config.poll.intervalMs,
-        clock,
-        certificates: knownCertificatesOf(config, nodes, clock),
-      });
+      const certificates = knownCertificatesOf(config, nodes, clock);
+      const connection = (node: NodeName) => connections?.connection(node);
+      const { intervalMs } = config.poll;
+      const probeUnlessListed = withPassivePortChecks({ probe, connection, intervalMs, clock, certificates });
+      const checkDates: Prober['probe'] = async (target, signal) => {
+        // The node's list of its ports spares a handshake that the server would log.
+        if (certificates.recall(target, 0) !== undefined) await ensureLogin();
+        return probeUnlessListed(target, signal);
+      };
       return async (target, signal) => {
         const result = await probeAfterLogin(isDatesCheck(target.spec) ? checkDates : probe, target, signal);
         results.get(target.id)?.push(result);

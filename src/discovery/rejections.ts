@@ -15,7 +15,7 @@ import { hash } from 'node:crypto';
 import { inspect } from 'node:util';
 import * as z from 'zod';
 import { jsonFormat, openStateFile } from '../config/state-file.ts';
-import { knownSoftware } from '../config/topology/known-software.ts';
+import { type KnownSoftware, knownSoftware } from '../config/topology/known-software.ts';
 import { isFailureStatus, NONEXISTENT_PATH } from '../logs/console-requests.ts';
 import { isDatesCheck } from '../model/checks/certificates.ts';
 import type { CheckTarget } from '../model/inventory.ts';
@@ -102,6 +102,9 @@ const showsOtherProtocol = ({ spec, greetingMs }: CheckTarget, result: ProbeResu
   return spec.kind.startsWith('http') && !result.ok && ['protocol', 'no-tls'].includes(result.failure.kind);
 };
 
+const isUntrustedPage = ({ spec }: CheckTarget, result: ProbeResult): boolean =>
+  spec.kind === 'https' && !result.ok && result.failure.kind === 'tls-untrusted';
+
 /** Sends these lines to the port of a target, and reads until the service closes the connection. */
 const sendLines = (probe: Probe, target: CheckTarget, send: readonly string[], signal: AbortSignal) =>
   probe(
@@ -112,6 +115,12 @@ const sendLines = (probe: Probe, target: CheckTarget, send: readonly string[], s
     },
     signal,
   );
+
+/** Whether the request is for an unusual port of a program that answers empty requests, such as a load balancer. */
+const mayNotBeHttp = ({ spec, port }: CheckTarget, software: KnownSoftware | undefined): boolean =>
+  software?.rejectsEmptyRequests === true &&
+  spec.kind.startsWith('http') &&
+  !software.checks.some((check) => check.port === port);
 
 /** Sends HTTP only if the port answers an empty connection in HTTP. A TLS port cannot, so 443 and 8443 are exempt. */
 const probeIfHttp = async (probe: Probe, target: CheckTarget, signal: AbortSignal) => {
@@ -156,8 +165,19 @@ export const skipRejected = (probe: Probe, file: string, now: () => number, sett
     unit: FoundUnit | undefined,
   ): string =>
     hash('sha256', JSON.stringify([holder, port, spec.kind, greetingMs, unit?.unit, unit?.program]));
+  /** The key of what holds for every HTTPS request to a port, whatever its path and route: the trust in a CA. */
+  const trustKeyOf = (
+    { service, node, holder = node, port, spec, serverName }: CheckTarget,
+    unit: FoundUnit | undefined,
+  ): string => {
+    const request = [service, holder, port, spec.kind, serverName, spec.allowUnknownCa];
+    return hash(
+      'sha256',
+      inspect([request, unit?.unit, unit?.readyUs, settings()], { depth: null, maxStringLength: null }),
+    );
+  };
   const savedRejection = (target: CheckTarget, unit: FoundUnit | undefined): ProbeResult | undefined =>
-    [keyOf(target, unit), portKeyOf(target, unit)]
+    [keyOf(target, unit), portKeyOf(target, unit), trustKeyOf(target, unit)]
       .flatMap((key) => rejections.get(key) ?? [])
       .find(({ firstMs, untilMs }) => firstMs <= now() && now() < untilMs)?.result;
 
@@ -178,9 +198,9 @@ export const skipRejected = (probe: Probe, file: string, now: () => number, sett
     if (earlier !== undefined) return earlier;
     const software = unit && knownSoftware(unit.unit, unit.program);
     const isUsualPort = software?.checks.some((check) => check.port === target.port) === true;
-    const mayNotBeHttp =
-      software?.rejectsEmptyRequests && target.spec.kind.startsWith('http') && !isUsualPort;
-    const result = await (mayNotBeHttp ? probeIfHttp(probe, target, signal) : probe(target, signal));
+    const result = await (mayNotBeHttp(target, software)
+      ? probeIfHttp(probe, target, signal)
+      : probe(target, signal));
     const isIgnored = await ignoresHttp(probe, target, result, signal);
     // Only a protocol test has `greetingMs`. Its answer is saved like a rejection, so that the test is not repeated.
     const isProtocolTestDone = target.greetingMs !== undefined && result.ok;
@@ -190,8 +210,9 @@ export const skipRejected = (probe: Probe, file: string, now: () => number, sett
     // A web server may drop connections while it starts or is broken, so only an answer is believed after a restart.
     const hasAnswered = isOtherProtocol && isProtocolTestDone;
     const isLasting = hasAnswered || (isOtherProtocol && !unit?.hasJustStarted);
+    const requestKeyOf = isUntrustedPage(target, result) ? trustKeyOf : keyOf;
     saveRejection(
-      (hasAnswered ? portKeyOf : keyOf)(target, unit),
+      (hasAnswered ? portKeyOf : requestKeyOf)(target, unit),
       result,
       isLasting ? PROTOCOL_MS : undefined,
     );
@@ -234,7 +255,11 @@ export const skipRejected = (probe: Probe, file: string, now: () => number, sett
     return { ok: true, atMs, phases, fromNode, certificate, response: { kind: 'tcp' } };
   };
 
-  const sendUnlessWithheld = async (target: CheckTarget, signal: AbortSignal, unit?: FoundUnit): Promise<ProbeResult> => {
+  const sendUnlessWithheld = async (
+    target: CheckTarget,
+    signal: AbortSignal,
+    unit?: FoundUnit,
+  ): Promise<ProbeResult> => {
     const { spec, port } = target;
     const hasCertificate = now() < (rejections.get(tlsKeyOf(target, unit))?.untilMs ?? 0);
     const isTls =

@@ -4,11 +4,10 @@ import type { Shape } from './schema.ts';
 
 const certificateFileSchema = z.object({
   /** The fingerprint of the certificate that is presented. */
-  fingerprint: z.string(),
-  /** A file with that certificate, or with one for the same names. */
+  presented: z.string(),
+  /** A file with that certificate, or with a later issue of it. The other fields describe what the file has. */
   path: z.string(),
-  /** The file has the very certificate that is presented. */
-  isSame: z.boolean(),
+  fingerprint: z.string(),
   notBeforeMs: z.number(),
   notAfterMs: z.number(),
 });

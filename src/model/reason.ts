@@ -62,8 +62,15 @@ export type WaitingReason = { readonly kind: 'waiting'; readonly unit?: UnitName
 
 export type CheckReason =
   | { readonly kind: 'slow'; readonly ms?: number }
-  /** The endpoint's certificate has expired, is not trusted, or has the wrong name. `isEarly`: it is not valid yet. */
-  | { readonly kind: 'certificate'; readonly failure: TlsFailure; readonly isEarly?: true }
+  /** The endpoint's certificate has expired, is not trusted, or has the wrong name. */
+  | {
+      readonly kind: 'certificate';
+      readonly failure: TlsFailure;
+      /** With `tls-expired`: the certificate is not valid yet. */
+      readonly isEarly?: true;
+      /** Set if only a part of the service has this certificate: "port 993", or the name of a site. */
+      readonly part?: string;
+    }
   | { readonly kind: 'no-answer'; readonly failure: 'timeout' | 'refused' | 'unreachable' | 'dns' }
   /**
    * The service answers only on an existing connection (`new-connections-fail`), or only from its own node

@@ -33,6 +33,8 @@ type BadCertificate = {
   /** The certificate is not valid yet. */
   readonly isEarly: boolean;
   readonly file: FileState | undefined;
+  /** The port or site that has the certificate, if the rest of the instance works. */
+  readonly part: string | undefined;
 };
 
 const isTlsFailure = (kind: string | undefined): kind is TlsFailure => kind !== undefined && kind in TEXTS;
@@ -40,9 +42,10 @@ const isTlsFailure = (kind: string | undefined): kind is TlsFailure => kind !== 
 /** Returns the instance's bad certificate, or nothing unless all of its failing checks have TLS failures. */
 const badCertificateOf = (instance: InstanceState, cluster: ClusterHealth): readonly BadCertificate[] => {
   const { facts } = cluster;
-  const results = instance.checks
+  const failingChecks = instance.checks
     .filter(({ verdict }) => verdict === 'failing' || verdict === 'degraded')
-    .map(({ id }) => facts.checks.get(id)?.last);
+    .map(({ id }) => facts.checks.get(id));
+  const results = failingChecks.map((check) => check?.last);
   const [failure, ...otherFailures] = results.map((result) =>
     result?.ok === false ? result.failure.kind : undefined,
   );
@@ -50,7 +53,11 @@ const badCertificateOf = (instance: InstanceState, cluster: ClusterHealth): read
   const [first] = results;
   const key = (first?.certificate && certificateKey(first.certificate)) ?? instance.node;
   const isEarly = first?.ok === false && first.failure.isEarly === true;
-  return [{ instance, failure, key, isEarly, file: certificateFileState(instance, cluster) }];
+  const parts = failingChecks.map(
+    (check) => check && (check.target.spec.site ?? `port ${check.target.port}`),
+  );
+  const part = instance.verdict === 'degraded' ? unanimous(parts) : undefined;
+  return [{ instance, failure, key, isEarly, part, file: certificateFileState(instance, cluster) }];
 };
 
 /** What a person has to do about a certificate, and why. */
@@ -79,11 +86,14 @@ const describeCertificates = (badCertificates: Group<BadCertificate>, failure: T
   const expiries = instances.flatMap(
     ({ certificateNotAfterMs }) => (isExpired && certificateNotAfterMs) || [],
   );
-  const { verb, why } = remedyFor(badCertificates.find(({ file }) => file?.kind !== 'renewed') ?? badCertificates[0]);
+  const { verb, why } = remedyFor(
+    badCertificates.find(({ file }) => file?.kind !== 'renewed') ?? badCertificates[0],
+  );
+  const part = unanimous(badCertificates.map((one) => one.part));
   const baseDetection: Detection = {
     subjects: instances.map(instanceSubject),
     coversUnexplained: instances,
-    reason: { kind: 'certificate', failure, ...(isEarly && { isEarly }) },
+    reason: { kind: 'certificate', failure, ...(isEarly && { isEarly }), ...(part && { part }) },
     brokeAtMs: expiries.length === 0 ? undefined : Math.min(...expiries),
     advice: (names) => `${verb} the ${noun} of ${service ? `${service} on ` : ''}${names.nodes}`,
     ...(why !== undefined && { adviceReason: why }),

@@ -79,7 +79,8 @@ export const CHECK_ROWS: ReasonRows<CheckReason> = {
     cell: ({ ms }) => (ms === undefined ? 'slow' : formatLatency(ms)),
   },
   certificate: {
-    text: ({ failure, isEarly }) => (isEarly ? 'certificate not yet valid' : CERTIFICATE_TEXTS[failure]),
+    text: ({ failure, isEarly, part }) =>
+      `${isEarly ? 'certificate not yet valid' : CERTIFICATE_TEXTS[failure]}${part === undefined ? '' : ` (${part})`}`,
     cell: 'cert',
   },
   'no-answer': {

@@ -7,6 +7,7 @@ import type { CertificateFile } from '../../model/certificate-files.ts';
 import { isCurrentAt } from '../../model/checks/certificates.ts';
 import type { Cluster, ClusterHealth, InstanceState } from '../../model/cluster.ts';
 import { type Finding, instanceSubject } from '../../model/finding.ts';
+import type { NodeName } from '../../model/inventory.ts';
 import type { Certificate } from '../../model/observation.ts';
 import { formatDate } from '../../model/text/durations.ts';
 import { actionStep, type Proposal } from './proposal.ts';
@@ -21,12 +22,23 @@ export type FileState =
 /** Folders and names under which a renewal keeps the certificate that it has replaced. */
 const OLD_COPY = /\/(?:archive|backups?|old)\/|[._-](?:old|bak|backup|orig)\b/u;
 
-const stateOf = (certificate: Certificate, files: readonly CertificateFile[], nowMs: number): FileState => {
-  const current = files.filter(
-    ({ fingerprint, path }) => fingerprint === certificate.fingerprint && !OLD_COPY.test(path),
+const stateOf = (
+  { fingerprint }: Certificate,
+  node: NodeName,
+  { facts, atMs }: Pick<ClusterHealth, 'facts' | 'atMs'>,
+): FileState => {
+  const files = (facts.certificateFiles.get(node) ?? []).filter(
+    ({ presented, path }) => presented === fingerprint && !OLD_COPY.test(path),
   );
-  const same = current.find(({ isSame }) => isSame);
-  const renewed = current.find((file) => isCurrentAt(file, nowMs));
+  /** A certificate that the node presents on another port is no renewal of one that still has its file. */
+  const isInUse = (file: CertificateFile): boolean =>
+    facts.checks
+      .values()
+      .some(
+        ({ target, last }) => target.node === node && last?.certificate?.fingerprint === file.fingerprint,
+      );
+  const same = files.find((file) => file.fingerprint === fingerprint);
+  const renewed = files.find((file) => isCurrentAt(file, atMs) && !(same && isInUse(file)));
   // With both, one is a leftover copy or belongs to another port, and it is not known which.
   if (same && !renewed) return { kind: 'expired', file: same };
   return renewed && !same ? { kind: 'renewed', file: renewed } : { kind: 'unknown' };
@@ -37,13 +49,12 @@ export const certificateFileState = (
   { node, checks }: Pick<InstanceState, 'node' | 'checks'>,
   { facts, atMs }: Pick<ClusterHealth, 'facts' | 'atMs'>,
 ): FileState | undefined => {
-  const files = facts.certificateFiles.get(node) ?? [];
   const states = checks.flatMap(({ id }): FileState | [] => {
     const last = facts.checks.get(id)?.last;
     if (last?.ok !== false || last.failure.kind !== 'tls-expired' || last.failure.isEarly) return [];
     // A renewed chain may keep its first certificate, so that says nothing about an expired intermediate CA.
     return last.certificate && last.certificate.notAfterMs <= atMs
-      ? stateOf(last.certificate, files, atMs)
+      ? stateOf(last.certificate, node, { facts, atMs })
       : { kind: 'unknown' };
   });
   return (
@@ -74,7 +85,7 @@ export const loadSteps = (
     if (step === undefined) return [];
     const why =
       state.kind === 'renewed'
-        ? `${state.file.path} is renewed until ${formatDate(state.file.notAfterMs)}, but not loaded`
+        ? `${state.file.path} is valid until ${formatDate(state.file.notAfterMs)}, but not loaded`
         : 'harmless, and enough if the file is already renewed';
     return { ...step, why, position: { ...step.position, depth: 0, phase: 'prepare' } };
   });

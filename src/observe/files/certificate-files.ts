@@ -54,10 +54,15 @@ const parseLine = (line: string) => {
   return parsed.ok && parsed.value ? { ...parsed.value, path: sanitiseLine(path, PATH_CHARS) } : [];
 };
 
-/** A certificate for the same names but another subject is usually for another purpose, such as that of a peer port. */
-const mayReplace = (candidate: Certificate, presented: Certificate): boolean =>
+/** A public CA signs with several intermediates in turn, which share their organisation. */
+const authorityOf = ({ issuer }: Certificate): string => /\bO=[^,]+/u.exec(issuer)?.[0] ?? issuer;
+
+/** Whether the candidate is a later issue of the same certificate. Other services of the node may have the same name. */
+const isSuccessor = (candidate: Certificate, presented: Certificate): boolean =>
   candidate.subject === presented.subject &&
-  certificateNames(presented).some((name) => certificateNames(candidate).includes(name));
+  authorityOf(candidate) === authorityOf(presented) &&
+  candidate.notBeforeMs >= presented.notBeforeMs &&
+  certificateNames(presented).every((name) => certificateNames(candidate).includes(name));
 
 /** Picks the files that concern the `presented` certificates from the output of `CERTIFICATES_SCRIPT`. */
 export const parseCertificateFiles = (
@@ -68,11 +73,11 @@ export const parseCertificateFiles = (
   return presented.flatMap((certificate) => {
     const { fingerprint = '' } = certificate;
     return files
-      .filter((file) => file.fingerprint === fingerprint || mayReplace(file, certificate))
-      .map(({ path, notBeforeMs, notAfterMs, ...file }) => ({
-        fingerprint,
+      .filter((file) => file.fingerprint === fingerprint || isSuccessor(file, certificate))
+      .map(({ path, notBeforeMs, notAfterMs, fingerprint: own = '' }) => ({
+        presented: fingerprint,
         path,
-        isSame: file.fingerprint === fingerprint,
+        fingerprint: own,
         notBeforeMs,
         notAfterMs,
       }));

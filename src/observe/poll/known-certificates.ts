@@ -20,7 +20,10 @@ type PassedResult = ProbeResult & { readonly ok: true };
 export type CertificateEntries = readonly (readonly [key: string, result: PassedResult])[];
 
 /** Keeps the handshakes that a server has logged between runs, so that each `plasmatop status` does not add a line. */
-type CertificateStore = { readonly value?: CertificateEntries; readonly save: (entries: CertificateEntries) => unknown };
+type CertificateStore = {
+  readonly value?: CertificateEntries;
+  readonly save: (entries: CertificateEntries) => unknown;
+};
 
 type Options = {
   readonly clock: Clock;

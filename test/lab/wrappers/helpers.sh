@@ -30,6 +30,15 @@ unit() {
 }
 has_failed() { await "journalctl -u $1 | grep -q 'Failed with result'"; }
 
+# issue_certificate PATH NAME END: writes PATH.key and PATH.crt, signed by /root/ca.crt. END is a time such as +30days.
+issue_certificate() {
+  local new='openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes'
+  host "[ -e /root/ca.crt ] || $new -subj /CN=private -keyout /root/ca.key -out /root/ca.crt 2>/dev/null
+    $new -subj /CN=$2 -CA /root/ca.crt -CAkey /root/ca.key -keyout $1.key -out $1.crt \
+      -not_before $(date -ud -60days +%Y%m%d%H%M%SZ) -not_after $(date -ud "$3" +%Y%m%d%H%M%SZ) \
+      -addext basicConstraints=CA:FALSE -addext subjectAltName=DNS:$2 2>/dev/null"
+}
+
 reboot_host() {
   host 'touch /run/old-boot'
   "$LAB" reboot node01
