@@ -176,6 +176,8 @@ export const skipRejected = (probe: Probe, file: string, now: () => number, sett
       inspect([request, unit?.unit, unit?.readyUs, settings()], { depth: null, maxStringLength: null }),
     );
   };
+  const requestKeyOf = (target: CheckTarget, unit: FoundUnit | undefined, result: ProbeResult): string =>
+    (isUntrustedPage(target, result) ? trustKeyOf : keyOf)(target, unit);
   const savedRejection = (target: CheckTarget, unit: FoundUnit | undefined): ProbeResult | undefined =>
     [keyOf(target, unit), portKeyOf(target, unit), trustKeyOf(target, unit)]
       .flatMap((key) => rejections.get(key) ?? [])
@@ -210,9 +212,8 @@ export const skipRejected = (probe: Probe, file: string, now: () => number, sett
     // A web server may drop connections while it starts or is broken, so only an answer is believed after a restart.
     const hasAnswered = isOtherProtocol && isProtocolTestDone;
     const isLasting = hasAnswered || (isOtherProtocol && !unit?.hasJustStarted);
-    const requestKeyOf = isUntrustedPage(target, result) ? trustKeyOf : keyOf;
     saveRejection(
-      (hasAnswered ? portKeyOf : requestKeyOf)(target, unit),
+      hasAnswered ? portKeyOf(target, unit) : requestKeyOf(target, unit, result),
       result,
       isLasting ? PROTOCOL_MS : undefined,
     );
@@ -235,6 +236,9 @@ export const skipRejected = (probe: Probe, file: string, now: () => number, sett
   /** The key of the fact that a port has presented a certificate in this run of its unit. */
   const tlsKeyOf = ({ node, holder = node, port }: CheckTarget, unit: FoundUnit | undefined): string =>
     hash('sha256', JSON.stringify(['tls', holder, port, unit?.unit, unit?.readyUs]));
+
+  const hasShownCertificate = (target: CheckTarget, unit: FoundUnit | undefined): boolean =>
+    now() < (rejections.get(tlsKeyOf(target, unit))?.untilMs ?? -Infinity);
 
   /** Tests whether a port with TLS accepts connections. Its server may log a connection without a handshake. */
   const connectWithTls = async (
@@ -261,7 +265,7 @@ export const skipRejected = (probe: Probe, file: string, now: () => number, sett
     unit?: FoundUnit,
   ): Promise<ProbeResult> => {
     const { spec, port } = target;
-    const hasCertificate = now() < (rejections.get(tlsKeyOf(target, unit))?.untilMs ?? 0);
+    const hasCertificate = hasShownCertificate(target, unit);
     const isTls =
       hasCertificate || unit?.configuration?.sites.some((site) => site.isTls && site.port === port);
     // A server logs plain HTTP on a port for TLS as a failed handshake.
@@ -281,10 +285,8 @@ export const skipRejected = (probe: Probe, file: string, now: () => number, sett
   return async (target: CheckTarget, signal: AbortSignal, unit?: FoundUnit): Promise<ProbeResult> => {
     const result = await sendUnlessWithheld(target, signal, unit);
     // The configuration of a web server says which ports use TLS, also after a reload has changed that.
-    if (result.certificate === undefined || unit?.configuration !== undefined) return result;
-    const tlsKey = tlsKeyOf(target, unit);
-    if (now() >= (rejections.get(tlsKey)?.untilMs ?? 0))
-      saveRejection(tlsKey, { ...NOT_SENT, atMs: now() }, PAUSE.maxMs);
+    if (result.certificate && unit?.configuration === undefined && !hasShownCertificate(target, unit))
+      saveRejection(tlsKeyOf(target, unit), { ...NOT_SENT, atMs: now() }, PAUSE.maxMs);
     return result;
   };
 };

@@ -31,7 +31,7 @@ export type TestCa = {
   /** Makes a key and a certificate for it, for servers and clients alike; valid for a day around now. */
   readonly issue: (options?: IssueOptions) => Promise<IssuedCertificate>;
   /** Makes an authority whose certificate this one has signed. */
-  readonly issueAuthority: (name: string) => Promise<TestCa>;
+  readonly issueAuthority: (name: string, notAfter?: Date) => Promise<TestCa>;
 };
 
 const newKeys = (): Promise<webcrypto.CryptoKeyPair> =>
@@ -47,7 +47,7 @@ const pem = (label: string, der: ArrayBuffer): string => {
 
 type Signer = { readonly subject: string; readonly privateKey: webcrypto.CryptoKey };
 
-const createAuthority = async (name: string, signer?: Signer): Promise<TestCa> => {
+const createAuthority = async (name: string, signer?: Signer, notAfter?: Date): Promise<TestCa> => {
   const now = Date.now();
   const keys = await newKeys();
   const subject = `CN=${name}`;
@@ -59,7 +59,7 @@ const createAuthority = async (name: string, signer?: Signer): Promise<TestCa> =
     signingKey: (signer ?? thisAuthority).privateKey,
     signingAlgorithm: ALGORITHM,
     notBefore: new Date(now - 3650 * DAY_MS),
-    notAfter: new Date(now + 3650 * DAY_MS),
+    notAfter: notAfter ?? new Date(now + 3650 * DAY_MS),
     extensions: [
       new x509.BasicConstraintsExtension(true, undefined, true),
       new x509.KeyUsagesExtension(x509.KeyUsageFlags.keyCertSign | x509.KeyUsageFlags.cRLSign, true),
@@ -89,7 +89,7 @@ const createAuthority = async (name: string, signer?: Signer): Promise<TestCa> =
         key: pem('PRIVATE KEY', await webcrypto.subtle.exportKey('pkcs8', leafKeys.privateKey)),
       };
     },
-    issueAuthority: (other) => createAuthority(other, thisAuthority),
+    issueAuthority: (other, end) => createAuthority(other, thisAuthority, end),
   };
 };
 

@@ -60,8 +60,10 @@ const badCertificateOf = (instance: InstanceState, cluster: ClusterHealth): read
   return [{ instance, failure, key, isEarly, part, file: certificateFileState(instance, cluster) }];
 };
 
-/** What a person has to do about a certificate, and why. */
-const remedyFor = ({ instance, failure, isEarly, file }: BadCertificate): { verb: string; why?: string } => {
+/** What a person has to do about these certificates, and why. `loadSteps` proposes what plasmatop can do before. */
+const remedyFor = (badCertificates: Group<BadCertificate>): { verb: string; why?: string } => {
+  const { instance, failure, isEarly, file } =
+    badCertificates.find((one) => one.file?.kind !== 'renewed') ?? badCertificates[0];
   if (failure !== 'tls-expired') return { verb: 'replace' };
   if (isEarly) return { verb: 'reissue', why: 'not valid yet: check the clocks of its CA and of this host' };
   const load = loadVerbOf(instance);
@@ -69,9 +71,12 @@ const remedyFor = ({ instance, failure, isEarly, file }: BadCertificate): { verb
     return { verb: 'replace', why: `if a ${load} does not help, the service uses another file` };
   if (file?.kind === 'expired')
     return { verb: 'renew', why: `${file.file.path} has expired; then ${load} the service` };
-  return load === 'reload'
-    ? { verb: 'renew', why: 'if a reload does not help; then reload again' }
-    : { verb: 'renew', why: 'expired; if its file was already renewed, restart the service' };
+  if (badCertificates.every((one) => loadVerbOf(one.instance) === 'reload'))
+    return { verb: 'renew', why: 'if a reload does not help; then reload again' };
+  const anyLoad = badCertificates.some(({ instance: { unit } }) => unit === undefined || unit.canReload)
+    ? 'reload'
+    : 'restart';
+  return { verb: 'renew', why: `expired; if its file was already renewed, ${anyLoad} the service` };
 };
 
 /** Builds one detection. Its subjects are the instances if they share a service, and else their nodes. */
@@ -86,9 +91,7 @@ const describeCertificates = (badCertificates: Group<BadCertificate>, failure: T
   const expiries = instances.flatMap(
     ({ certificateNotAfterMs }) => (isExpired && certificateNotAfterMs) || [],
   );
-  const { verb, why } = remedyFor(
-    badCertificates.find(({ file }) => file?.kind !== 'renewed') ?? badCertificates[0],
-  );
+  const { verb, why } = remedyFor(badCertificates);
   const part = unanimous(badCertificates.map((one) => one.part));
   const baseDetection: Detection = {
     subjects: instances.map(instanceSubject),

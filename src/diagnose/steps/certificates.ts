@@ -10,7 +10,7 @@ import { type Finding, instanceSubject } from '../../model/finding.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { Certificate } from '../../model/observation.ts';
 import { formatDate } from '../../model/text/durations.ts';
-import { actionStep, type Proposal } from './proposal.ts';
+import { actionStep, type Proposal, positionBefore } from './proposal.ts';
 
 /**
  * The state of the file of an expired certificate. It is `unknown` if the ssh account cannot read it, as is usual for a
@@ -69,23 +69,28 @@ export const loadVerbOf = ({ unit }: InstanceState): 'reload' | 'restart' =>
   unit?.canReload ? 'reload' : 'restart';
 
 /**
- * The steps that load a renewed file. Where the file is unknown, a reload comes before the renewal, because it does no
- * harm. A restart does, so it needs the evidence.
+ * The steps that load a renewed file. Where the files are unknown, a reload comes before the renewal, because it does
+ * no harm. A restart does, so it needs the evidence. Reloading only some of the services would repair too little.
  */
 export const loadSteps = (
   cause: Finding,
   cluster: Cluster,
   instances: readonly InstanceState[],
-): readonly Proposal[] =>
-  instances.flatMap((instance): Proposal | [] => {
+): readonly Proposal[] => {
+  const affected = instances.flatMap((instance) => {
     const state = certificateFileState(instance, cluster);
-    const verb = loadVerbOf(instance);
-    if (state?.kind !== 'renewed' && !(state?.kind === 'unknown' && verb === 'reload')) return [];
-    const step = actionStep(cause, cluster, verb, instanceSubject(instance));
-    if (step === undefined) return [];
+    return state === undefined ? [] : { instance, state };
+  });
+  const canAllReload = affected.every(({ instance }) => loadVerbOf(instance) === 'reload');
+  const steps = affected.flatMap(({ instance, state }): Proposal | [] => {
+    if (state.kind === 'expired' || (state.kind === 'unknown' && !canAllReload)) return [];
+    const step = actionStep(cause, cluster, loadVerbOf(instance), instanceSubject(instance));
     const why =
       state.kind === 'renewed'
         ? `${state.file.path} is valid until ${formatDate(state.file.notAfterMs)}, but not loaded`
         : 'harmless, and enough if the file is already renewed';
-    return { ...step, why, position: { ...step.position, depth: 0, phase: 'prepare' } };
+    return step === undefined ? [] : { ...step, why };
   });
+  const position = { ...positionBefore(steps), depth: 0 };
+  return steps.map((step) => ({ ...step, position }));
+};

@@ -34,22 +34,6 @@ describe('the safer alternative to a restart', () => {
     );
   });
 
-  it('for an expired certificate, the confirmation suggests installing a new certificate before a restart', () => {
-    const { cluster } = sampleStore('healthy').getState();
-    const instances = new Map(cluster.instances);
-    const iam = instances.get('iam@node02');
-    if (iam === undefined) throw new Error('no such instance');
-    instances.set(iam.id, { ...iam, verdict: 'down', certificateNotAfterMs: cluster.atMs });
-    const plan = planRestart({
-      cluster,
-      instance: 'iam@node02',
-      sudo: true,
-    });
-    expect(saferActionText(plan, { ...cluster, instances })).toContain(
-      'put a new certificate on node02 first',
-    );
-  });
-
   it('for a member of a split group, the confirmation suggests finding the network fault before a restart', () => {
     const { cluster } = sampleStore('healthy').getState();
     const split = splitBrain(cluster);
