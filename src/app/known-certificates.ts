@@ -6,7 +6,7 @@ import { jsonFormat, openStateFile } from '../config/state-file.ts';
 import type { Config } from '../config/types.ts';
 import type { Clock } from '../lib/clock.ts';
 import type { CheckTarget } from '../model/inventory.ts';
-import { probeResultSchema } from '../model/probe-result.ts';
+import { isJsonObject } from '../model/json.ts';
 import { serviceByName } from '../model/topology/graph.ts';
 import { elapsedOnNode, unitIn } from '../model/unit-state.ts';
 import {
@@ -16,7 +16,10 @@ import {
 } from '../observe/poll/known-certificates.ts';
 import type { NodeCollector } from '../observe/poll/node-collector.ts';
 
-const [passedResultSchema] = probeResultSchema.options;
+const passedResultSchema = z.custom<CertificateEntries[number][1]>(
+  (value) =>
+    isJsonObject(value) && value.ok === true && isJsonObject(value.phases) && isJsonObject(value.certificate),
+);
 const entriesSchema: z.ZodType<CertificateEntries> = z.array(z.tuple([z.string(), passedResultSchema]));
 const FORMAT = jsonFormat('certificates', entriesSchema, { maxKib: 16 * 1024 });
 

@@ -5,7 +5,7 @@
  *
  * A request is withheld for the first of these reasons that applies:
  * 1. It is plain HTTP, and the unit's configuration or an earlier handshake says that the port uses TLS. A bare
- *    connection to a port that has presented a certificate becomes a handshake.
+ *    connection to such a port, or to a usual one for TLS, becomes a handshake.
  * 2. The port's protocol is unknown, and the protocol test rules the request out (`substituteResult`).
  * 3. The same request was rejected recently, or has shown that the port has another protocol (`savedRejection`).
  * 4. A program that answers empty requests does not do so in HTTP on an unusual port (`probeIfHttp`).
@@ -254,8 +254,10 @@ export const skipRejected = (probe: Probe, file: string, now: () => number, sett
       tls: true,
       onlyDates: true,
     } as const;
-    const { atMs, phases, fromNode, certificate } = await send({ ...target, spec }, signal, unit);
-    if (certificate === undefined) return send(target, signal, unit);
+    const result = await send({ ...target, spec }, signal, unit);
+    const { atMs, phases, fromNode, certificate } = result;
+    if (certificate === undefined)
+      return phases.connectMs === undefined ? result : send(target, signal, unit);
     return { ok: true, atMs, phases, fromNode, certificate, response: { kind: 'tcp' } };
   };
 
@@ -270,7 +272,8 @@ export const skipRejected = (probe: Probe, file: string, now: () => number, sett
       hasCertificate || unit?.configuration?.sites.some((site) => site.isTls && site.port === port);
     // A server logs plain HTTP on a port for TLS as a failed handshake.
     if (isTls && spec.kind === 'http') return { ...NOT_SENT, atMs: now() };
-    if (hasCertificate && spec.kind === 'tcp' && !spec.tls) return connectWithTls(target, signal, unit);
+    const isLikelyTls = isTls || (unit !== undefined && !unit.configuration && isTlsByConvention(port));
+    if (isLikelyTls && spec.kind === 'tcp' && !spec.tls) return connectWithTls(target, signal, unit);
     const software = unit && knownSoftware(unit.unit, unit.program);
     const expectsTls =
       isTls || isTlsByConvention(port) || software?.checks.some((check) => check.port === port);
