@@ -24,6 +24,7 @@ import { HANG_SURVEY_PARTS, PROGRAM_NAMES_COMMAND } from '../src/observe/host/ho
 import { hostCommand } from '../src/observe/host/host-command.ts';
 import { SHUTDOWN_PARTS } from '../src/observe/host/shutdown.ts';
 import { SUMMARY_SCRIPT } from '../src/observe/journal/journal-summary.ts';
+import { NAMES_SCRIPT } from '../src/observe/names/script.ts';
 import { LISTENERS_PARTS } from '../src/observe/poll/passive-port-checks.ts';
 import { LIMIT_PARTS } from '../src/observe/processes/limits.ts';
 import { pm2LogParts } from '../src/observe/processes/managed-programs.ts';
@@ -84,6 +85,7 @@ const SCRIPTS = {
   containers: INSPECT_SCRIPT,
   'logs of containers': LOGS_SCRIPT,
   'follow-ups': FOLLOW_UP_SCRIPT,
+  names: NAMES_SCRIPT,
   'summary of the journal': SUMMARY_SCRIPT,
 };
 
@@ -108,7 +110,7 @@ const filterPlaceholders = (): Placeholders => {
     logFiles: allow(NOW_COMMAND, ...hints.filter((command) => !searchesFolders(command))),
     logSettings: hints.filter(searchesFolders).map(withArguments).join(' | \\\n').split('\n'),
     localTime: allow(...pm2LogParts('').now),
-    host: allowLines(hostCommand([], false)),
+    host: allowLines(hostCommand([], false, ['fstab', 'optional'])),
     hangingMounts: allow(PROGRAM_NAMES_COMMAND, ...Object.values(HANG_SURVEY_PARTS).flat()),
     processes: allow(
       ...LIMIT_PARTS.processes,

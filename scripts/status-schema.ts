@@ -797,6 +797,33 @@ const nodeState = z.strictObject({
             ),
         }),
         z.strictObject({
+          kind: z.literal('broken-mount').describe('`broken-mount`: each access to a mount fails at once.'),
+          path: z.string().describe('This is the mount point.'),
+          error: z.string().describe('Each access fails with this error.'),
+        }),
+        z.strictObject({
+          kind: z.literal('unmounted').describe('`unmounted`: an entry of /etc/fstab is not mounted.'),
+          path: z.string().describe('This is the mount point.'),
+          isOptional: z
+            .literal(true)
+            .optional()
+            .describe('True if the entry has the option `nofail`, and was never seen mounted.'),
+        }),
+        z.strictObject({
+          kind: z.literal('array').describe('`array`: a software RAID array is degraded or does not run.'),
+          name: z.string().describe('This is the name of the array in /proc/mdstat.'),
+          state: z.enum(['active', 'inactive', 'broken']).describe('This is its state in /proc/mdstat.'),
+          members: z
+            .strictObject({
+              expected: z.number().describe('The array should have this many disks.'),
+              working: z.number().describe('This many disks are in sync.'),
+            })
+            .optional()
+            .describe('The field is absent if the array is inactive, or its level has no redundancy.'),
+          failedMembers: z.array(z.string()).optional().describe('These disks of the array have failed.'),
+          rebuiltPercent: z.number().optional().describe('A running rebuild has got this far, in per cent.'),
+        }),
+        z.strictObject({
           kind: z.literal('hanging').describe('`hanging`: a file system does not respond.'),
           path: z
             .string()

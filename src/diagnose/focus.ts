@@ -22,6 +22,7 @@ import {
 } from './health/diagnostics.ts';
 import { isAgeUnknown } from './reasons/cause-text.ts';
 import { instanceOfUnit } from './signals/delays.ts';
+import { nameRequests } from './signals/names.ts';
 import { portsToFollowUp } from './signals/peers.ts';
 import { suspectUnitsOn, suspicionOf } from './signals/waits.ts';
 import { stoppedSinceMs } from './steps/manual-stop.ts';
@@ -102,6 +103,7 @@ export const focusOn = (cluster: Cluster, node: NodeName): Focus => ({
   diagnosticsOf: (instance) => unitDiagnosticsOf(instance, cluster),
   hasDiagnosedFault: (instance) => hasDiagnosedFault(instance, cluster),
   followUpRequests: () => ({ ...followUpRequests(cluster, node), ports: portsToFollowUp(cluster, node) }),
+  nameRequests: () => nameRequests(cluster, node),
   awaitsCorrection: () => awaitsCorrection(cluster, node),
   undoesUnreadStop: (plan) => undoesUnreadStop(cluster, plan),
 });

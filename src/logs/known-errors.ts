@@ -1,7 +1,9 @@
 /** Recognises logged errors that a restart does not fix, such as a full disk, and names the remedy for each. Pure. */
+
 import type { Guess } from '../model/finding.ts';
 import type { LogLine } from '../model/observation.ts';
 import { isAboutRequest, isErrorText, statesReason } from './error-line.ts';
+import { LOOKUP_ERROR } from './lookup-errors.ts';
 import { messageOf } from './message.ts';
 import type { LogRecord } from './records.ts';
 
@@ -134,8 +136,7 @@ export const ERROR_PATTERNS: readonly ErrorPattern[] = [
     remedy: 'check that certificate and its issuer',
   },
   {
-    pattern:
-      /could not resolve|host not found|name or service not known|temporary failure in name resolution|no such host|\bENOTFOUND|EAI_AGAIN/iu,
+    pattern: LOOKUP_ERROR,
     why: 'a name that it needs does not resolve there',
     remedy: 'check DNS on its node, and the name in its settings',
   },

@@ -35,6 +35,7 @@ export const REPLACES_PREVIOUS: { readonly [Name in ResultName]: (result: NodeRe
   limits: always,
   diagnostics: always,
   followUps: always,
+  names: always,
   maintenance: always,
   ownStops: always,
   failedAttempts: always,

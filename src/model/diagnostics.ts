@@ -44,7 +44,7 @@ export type UnitDiagnostics = Shape<typeof unitDiagnosticsSchema>;
 
 export const diagnosticsSchema = z.object({
   instances: z.array(unitDiagnosticsSchema),
-  /** Whether the names of other nodes resolve on this node. */
-  names: z.array(z.object({ node: z.string(), resolves: z.boolean() })),
+  /** Only older recordings have this. The fact `names` has replaced it. */
+  names: z.array(z.object({ node: z.string(), resolves: z.boolean() })).optional(),
 });
 export type Diagnostics = Shape<typeof diagnosticsSchema>;

@@ -3,6 +3,7 @@
  * `diagnose/detectors/`, which describes it. The kinds are public: they appear in the JSON and in metrics.
  */
 export type FindingKind =
+  | 'array-degraded'
   | 'backend-failed'
   | 'backend-servers-down'
   | 'boot-step-failed'
@@ -43,6 +44,7 @@ export type FindingKind =
   | 'left-drained'
   | 'drain-ended'
   | 'memory-limit'
+  | 'mount-failed'
   | 'network-partition'
   | 'next-start-at-risk'
   | 'no-data'

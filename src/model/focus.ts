@@ -11,6 +11,17 @@ import type { UnitName } from './topology.ts';
 /** What the diagnosis knows about the slowness of a node's services. */
 export type Suspicion = 'none' | 'unusual' | 'harmful';
 
+/** What the diagnosis wants to know about a node's name resolution. */
+export type NameRequests = {
+  /** Host names to look up, and nodes whose host names are. */
+  readonly names: readonly string[];
+  readonly nodes: readonly string[];
+  /** Name resolution fails on the node, and only another reading can show its repair. */
+  readonly isFailing: boolean;
+  /** Changes when the node's name servers do, or its units begin to report failed lookups. */
+  readonly situation: string;
+};
+
 /** What one evaluation wants to know about one node. `diagnose/focus.ts` computes each answer on demand. */
 export type Focus = {
   readonly suspicion: () => Suspicion;
@@ -35,6 +46,7 @@ export type Focus = {
   readonly hasDiagnosedFault: (instance: InstanceState) => boolean;
   /** The things that the errors of the node's units name, and its full disks. */
   readonly followUpRequests: () => FollowUpRequests;
+  readonly nameRequests: () => NameRequests;
   /** Whether the node's recent changes must be read again: to notice a correction, or to learn who stopped a unit. */
   readonly awaitsCorrection: () => boolean;
   readonly undoesUnreadStop: (plan: Plan) => boolean;

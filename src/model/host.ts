@@ -22,6 +22,19 @@ const fileSystemSchema = z.object({
 });
 export type FileSystem = Shape<typeof fileSystemSchema>;
 
+const raidArraySchema = z.object({
+  name: z.string(),
+  /** `inactive`: assembled, but not started. `broken`: too many members have failed. */
+  state: z.enum(['active', 'inactive', 'broken']),
+  /** Absent for a level without redundancy, and for an inactive array. */
+  members: z.object({ expected: number, working: number }).optional(),
+  failedMembers: z.array(z.string()).optional(),
+  /** Present while a member is rebuilt. */
+  rebuiltPercent: optionalNumber,
+});
+/** A software RAID array of the kernel. */
+export type RaidArray = Shape<typeof raidArraySchema>;
+
 export const hostSchema = z.object({
   atMs: number,
   fileSystems: z.array(fileSystemSchema),
@@ -31,6 +44,11 @@ export const hostSchema = z.object({
   linkedFolders: z.array(z.object({ folder: z.string(), mount: z.string() })).optional(),
   /** Present if `df` hangs: the mounts and data folders that do not answer, as far as they were found. */
   hangingPaths: z.array(z.string()).optional(),
+  /** The mounts that cannot be accessed, each with the C library's text for the error. */
+  mountErrors: z.array(z.object({ mount: z.string(), error: z.string() })).optional(),
+  /** The entries of /etc/fstab that are not mounted. `isOptional`: it has `nofail`, and was never seen mounted. */
+  absentMounts: z.array(z.object({ mount: z.string(), isOptional: z.literal(true).optional() })).optional(),
+  arrays: z.array(raidArraySchema).optional(),
   memoryKib: z.object({ total: number, available: number }).optional(),
   swapKib: z.object({ total: number, free: number }).optional(),
   /** Processes that ran or waited to run, averaged over the last minute. */
@@ -95,9 +113,29 @@ export type MemoryFault = { readonly kind: 'memory' };
 /** `df` hangs at this mount or folder. Without `path`, it hangs only when it lists all file systems at once. */
 export type HangFault = { readonly kind: 'hanging'; readonly path?: string };
 
+/** Each access to the mount at `path` fails with `error`. */
+export type BrokenMountFault = {
+  readonly kind: 'broken-mount';
+  readonly path: string;
+  readonly error: string;
+};
+
+/** /etc/fstab asks for a mount at `path`, and there is none. `isOptional`: the node is meant to work without it. */
+export type UnmountedFault = {
+  readonly kind: 'unmounted';
+  readonly path: string;
+  readonly isOptional?: true;
+};
+
+export type MountFault = HangFault | BrokenMountFault | UnmountedFault;
+
+/** An array does not run, lacks a member, or has a failed one. */
+export type ArrayFault = { readonly kind: 'array' } & RaidArray;
+
 export type ShutdownFault = { readonly kind: 'shutdown' } & NonNullable<HostFacts['shutdown']>;
 
 /** A round trip to the node takes `ms`, and much less to the others. */
 export type SlowNetworkFault = { readonly kind: 'slow-link'; readonly ms: number };
 
-export type HostFault = SlowNetworkFault | DiskFault | ClockFault | MemoryFault | HangFault | ShutdownFault;
+export type HostFault =
+  SlowNetworkFault | DiskFault | ClockFault | MemoryFault | MountFault | ArrayFault | ShutdownFault;

@@ -20,6 +20,7 @@ import type { NodeName } from './inventory.ts';
 import { logErrorsSchema, logLineSchema, logSampleSchema } from './log.ts';
 import { maintenanceSchema } from './maintenance-schema.ts';
 import { manifestSchema } from './manifest.ts';
+import { namesSchema } from './names.ts';
 import { changesSchema } from './node-changes.ts';
 import { probeResultSchema } from './probe-result.ts';
 import { processStatsSchema } from './process-stats.ts';
@@ -391,6 +392,7 @@ export const nodeResultsSchema = z.object({
   limits: limitsSchema,
   diagnostics: diagnosticsSchema,
   followUps: followUpsSchema,
+  names: namesSchema,
   /** This answer comes from the audit file, not from the node. */
   maintenance: z.array(maintenanceSchema),
   /** These five also come from the audit file. `ownStops` are the windows that this operator's stops have begun. */

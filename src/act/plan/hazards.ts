@@ -40,6 +40,7 @@ import {
 } from './drains.ts';
 import { endedRuns, erasedFileHazards } from './erased-files.ts';
 import { createDownPredicate } from './forecast.ts';
+import { nameServerHazards } from './name-servers.ts';
 import { neededMemberHazards } from './needed-members.ts';
 import { oneShotHazards } from './one-shots.ts';
 import { shutdownHazards } from './shutdown.ts';
@@ -300,6 +301,7 @@ const HAZARD_FINDERS: readonly ((input: HazardInput) => readonly string[])[] = [
   probableGroupHazards,
   groupCheckHazards,
   neededMemberHazards,
+  nameServerHazards,
   changedFileHazards,
   configTestHazards,
   forgottenDrainHazards,

@@ -207,7 +207,7 @@ export const METRICS = {
   ),
   plasmatop_node_host_fault: nodes.flags(
     ['kind'],
-    '1 while something is wrong with the disks, the memory or the clock of a node, or it is to shut down: full, no-inodes, read-only, filling, hanging, memory, clock or shutdown; otherwise absent',
+    '1 while something is wrong with the disks, the memory or the clock of a node, or it is to shut down: full, no-inodes, read-only, filling, hanging, broken-mount, unmounted, array, memory, clock or shutdown; otherwise absent',
     ({ hostFaults }) => hostFaults.map(({ kind }) => ({ kind })),
   ),
   plasmatop_ssh_state: nodes.stateSet(

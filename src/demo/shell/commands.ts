@@ -1,9 +1,11 @@
 /** The commands of a simulated node: those that the console sends, and those that an operator would type. */
 
 import { hash } from 'node:crypto';
+import { marker } from '../../observe/collect/parts.ts';
 import { READ_SCRIPT } from '../../observe/files/read-ranges.ts';
 import { LIST_PROCESSES } from '../../observe/host/activity.ts';
 import { SUMMARY_SCRIPT } from '../../observe/journal/journal-summary.ts';
+import { NAMES_SCRIPT } from '../../observe/names/script.ts';
 import { diskAt, loadAt, memoryAt, nodeCpuMs, unitCpuMs, unitMemoryAt } from '../sim/usage.ts';
 import { isLogListing, listLogs, readLogs } from './access-log.ts';
 import { journalctl, summariseJournal } from './journalctl.ts';
@@ -249,6 +251,8 @@ const ss: Command = (shell, args) => {
 
 const script: Command = (shell, args) => {
   if (args[1] === SUMMARY_SCRIPT) return summariseJournal(shell, args.slice(3));
+  // The simulation has no resolver.
+  if (args[1] === NAMES_SCRIPT) return done(`${marker('end')}\n`);
   return args[1] === READ_SCRIPT ? readLogs(shell, args.slice(4)) : failed('', 2);
 };
 

@@ -6,7 +6,6 @@
 import { hostPort } from '../../model/checks/kinds.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import type { ConnectResult, LimitUse, ListeningSocket, UnitDiagnostics } from '../../model/diagnostics.ts';
-import { hostNameOf } from '../../model/partners.ts';
 import { formatLatency } from '../../model/text/durations.ts';
 import { isUp } from '../../model/unit-state.ts';
 import { needsDiagnostics, unitDiagnosticsOf } from '../health/diagnostics.ts';
@@ -57,8 +56,8 @@ export const diagnosticsRows = (
   const processStats = cluster.facts.processStats.get(node);
   if (!isUp(unit)) return [['its ports', holders]];
 
-  const lookupTexts = (cluster.facts.diagnostics.get(node)?.names ?? []).map(
-    (one) => `${hostNameOf(cluster, one.node)} ${one.resolves ? 'resolves' : 'does not resolve'}`,
+  const lookupTexts = (cluster.facts.names.get(node)?.lookups ?? []).map(
+    ({ name, result }) => `${name} ${result === 'found' ? 'resolves' : 'does not resolve'}`,
   );
   const { roundTripMs } = processStats ?? {};
   const roundTripText =

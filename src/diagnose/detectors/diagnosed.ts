@@ -1,6 +1,6 @@
 /**
  * Detects the causes that a node's diagnostics prove about a failing instance: a firewall, a wrong listening address or
- * port, a port that another unit holds, or a name that does not resolve.
+ * port, or a port that another unit holds.
  */
 
 import { instanceSubject } from '../../model/finding.ts';
@@ -14,13 +14,10 @@ import type { Detector, DetectorDescription, Template } from './detector.ts';
 import { instanceDetector } from './detector.ts';
 
 /** `limits.ts` reports a task limit. */
-type PortOrNameFault = Exclude<DiagnosedFault, { kind: 'task-limit' }>;
+type PortFault = Exclude<DiagnosedFault, { kind: 'task-limit' }>;
 
 /** Returns a short description of the fault, and the manual step that fixes it. */
-const describeFault = (
-  fault: PortOrNameFault,
-  ownUnit?: string,
-): readonly [why: string, advice: Template] => {
+const describeFault = (fault: PortFault, ownUnit?: string): readonly [why: string, advice: Template] => {
   switch (fault.kind) {
     case 'port-filtered':
       return [
@@ -41,15 +38,10 @@ const describeFault = (
       const { why, remedy } = portInUseText(fault, ownUnit);
       return [why, ({ nodes }) => remedy.replace(',', ` on ${nodes},`)];
     }
-    case 'dns-failure':
-      return [
-        `the name of ${fault.node} does not resolve there`,
-        ({ nodes }) => `check /etc/hosts and /etc/resolv.conf on ${nodes}`,
-      ];
   }
 };
 
-const detectorFor = (description: DetectorDescription & Pick<PortOrNameFault, 'kind'>): Detector =>
+const detectorFor = (description: DetectorDescription & Pick<PortFault, 'kind'>): Detector =>
   instanceDetector({
     ...description,
     isInferred: true,
@@ -91,15 +83,6 @@ export const DIAGNOSTIC_DETECTORS: readonly Detector[] = [
       kind: 'port-filtered',
       title: 'Port filtered',
       condition: 'A service listens and its accept queue is empty, but connections to it are dropped.',
-    }),
-    isNetworkFault: true,
-  },
-  {
-    ...detectorFor({
-      kind: 'dns-failure',
-      title: 'Name does not resolve',
-      condition:
-        'The node of a failing instance cannot resolve the name of a peer, although another node can.',
     }),
     isNetworkFault: true,
   },

@@ -17,6 +17,7 @@ import { INTERNAL_FAULT_DETECTORS } from './internal-faults.ts';
 import { LIMIT_DETECTORS } from './limits.ts';
 import { localFault } from './local-faults.ts';
 import { logErrors, loggedCause, silentLog } from './log-errors.ts';
+import { nameFailure } from './names.ts';
 import { NETWORK_DETECTORS } from './network.ts';
 import { NODE_DETECTORS } from './nodes.ts';
 import { PROGRESS_DETECTORS } from './progress.ts';
@@ -26,6 +27,7 @@ import { CHECK_DETECTORS, PROCESS_DETECTORS } from './running.ts';
 import { serviceLoss } from './service-loss.ts';
 import { failingSsh } from './ssh.ts';
 import { stalledService } from './stalls.ts';
+import { degradedArray, failedMount } from './storage.ts';
 import { TRAFFIC_DETECTORS } from './traffic.ts';
 import { UNIT_DETECTORS } from './unit-states.ts';
 import { NOTICE_DETECTORS, WARNING_DETECTORS } from './warnings.ts';
@@ -40,7 +42,10 @@ export const DETECTORS: readonly Detector[] = [
   ...NETWORK_DETECTORS,
   ...PROCESS_DETECTORS,
   disk,
+  failedMount,
+  degradedArray,
   ...DIAGNOSTIC_DETECTORS,
+  nameFailure,
   ...UNIT_DETECTORS,
   certificate,
   stoppedWithDependency,

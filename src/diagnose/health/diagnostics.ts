@@ -1,6 +1,6 @@
 /**
  * Interprets the diagnostics that are collected on the node of a failing instance (one service on one node): listening
- * sockets, the task limit, name resolution, and test connections (`tries`) to the instance's partners, which are its
+ * sockets, the task limit, and test connections (`tries`) to the instance's partners, which are its
  * peers and dependencies on other nodes. These distinguish faults that look the same to a health check. Pure.
  */
 
@@ -10,7 +10,6 @@ import type { ListeningSocket, UnitDiagnostics } from '../../model/diagnostics.t
 import type { PortHolder } from '../../model/follow-up-schema.ts';
 import { followUpOn } from '../../model/follow-ups.ts';
 import { passesChecks } from '../../model/health-conditions.ts';
-import type { NodeName } from '../../model/inventory.ts';
 import { isSshUp, oncePerCluster, suspectInstances } from '../../model/lookup.ts';
 import { isLoopback, partnersOf, SSH_PORT } from '../../model/partners.ts';
 import { serviceByName, serviceByUnit } from '../../model/topology/graph.ts';
@@ -25,8 +24,7 @@ export type DiagnosedFault =
   | { readonly kind: 'loopback-only'; readonly port: number }
   | { readonly kind: 'port-mismatch'; readonly port: number; readonly other: number }
   | { readonly kind: 'task-limit'; readonly limit: number }
-  | ({ readonly kind: 'port-in-use' } & PortHolder)
-  | { readonly kind: 'dns-failure'; readonly node: NodeName };
+  | ({ readonly kind: 'port-in-use' } & PortHolder);
 
 export const failingChecks = ({ checks }: InstanceState, { facts }: ClusterHealth): readonly CheckFacts[] =>
   checks.flatMap(({ id, verdict }) => (verdict === 'ok' ? [] : (facts.checks.get(id) ?? [])));
@@ -154,21 +152,6 @@ export const servicesWithTakenPort = (
   );
 };
 
-/** Finds a partner whose name this node cannot resolve while another node can. Many sites use no names at all. */
-const nameResolutionFault = (instance: InstanceState, cluster: ClusterHealth): DiagnosedFault | undefined => {
-  const { diagnostics } = cluster.facts;
-  const partners = partnersOf(instance, cluster);
-  const unresolved = diagnostics
-    .get(instance.node)
-    ?.names.find(
-      ({ node, resolves }) =>
-        !resolves &&
-        partners.some((one) => one.node === node) &&
-        [...diagnostics.values()].some(({ names }) => names.some((one) => one.node === node && one.resolves)),
-    );
-  return unresolved && { kind: 'dns-failure', node: unresolved.node };
-};
-
 /** The fault that the instance's diagnostics prove; undefined if they prove none, or are outdated. */
 export const diagnosedFaultOf = (
   instance: InstanceState,
@@ -188,9 +171,7 @@ export const diagnosedFaultOf = (
     .flatMap(
       (check) => portFault(unitDiagnostics, check, instance.unit?.container?.hasOwnNetwork === true) ?? [],
     );
-  return (
-    portProblem ?? (mayHaveUnreachablePartner(instance) ? nameResolutionFault(instance, cluster) : undefined)
-  );
+  return portProblem;
 };
 
 const gotThrough = ({ end }: UnitDiagnostics['tries'][number]): boolean =>

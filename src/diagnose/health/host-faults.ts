@@ -1,12 +1,14 @@
 /**
  * Finds the faults of a node's operating system in its recent readings: disks that are full, filling up or read-only,
- * exhausted memory, hanging mounts, a wrong clock and a scheduled shutdown. A disk fault names the services that keep
- * their data there; `isDeliberate` marks a mount that is read-only on purpose. Outdated readings show no fault. Pure.
+ * exhausted memory, mounts that hang, fail or are missing, degraded arrays, a wrong clock and a scheduled shutdown. A
+ * disk fault names the services that keep their data there; `isDeliberate` marks a mount that is read-only on purpose.
+ * Outdated readings show no fault. Pure.
  */
 
 import { FILL_RATE_MIN_MS, isFresh } from '../../facts/host-samples.ts';
 import type { InstanceState } from '../../model/cluster.ts';
 import type {
+  ArrayFault,
   ClockFault,
   DiskFault,
   FileSystem,
@@ -15,6 +17,7 @@ import type {
   HostFault,
   HostHistory,
   MemoryFault,
+  MountFault,
   ScarceResource,
   ShutdownFault,
 } from '../../model/host.ts';
@@ -42,8 +45,9 @@ type HostShortages = Pick<HostHistory, 'now' | 'shortages'>;
 const fileSystemOf = (path: string, host: HostFacts): FileSystem | undefined => {
   const symlinked = host.linkedFolders?.find(({ folder }) => folder === path);
   const mount = symlinked?.mount ?? mountAbove(path, host) ?? '';
-  // A hanging mount is missing from `fileSystems`, and the mount above it must not be mistaken for it.
-  if (host.hangingPaths?.some((hanging) => isWithin(path, hanging) && isWithin(hanging, mount)))
+  // A mount that hangs or fails is missing from `fileSystems`, and the mount above it must not be mistaken for it.
+  const unusablePaths = [...(host.hangingPaths ?? []), ...(host.mountErrors ?? []).map((one) => one.mount)];
+  if (unusablePaths.some((unusable) => isWithin(path, unusable) && isWithin(unusable, mount)))
     return undefined;
   return host.fileSystems.find(({ mounts }) => mounts.includes(mount));
 };
@@ -133,6 +137,41 @@ export const hangFaultsOf = (history: HostReadings | undefined, nowMs: number): 
     .map((path) => ({ kind: 'hanging', path }));
 };
 
+/**
+ * The errors that every account gets from a mount, in the words of glibc and musl. "Permission denied" concerns only the
+ * ssh account, and a mount that is hidden below another one is "No such file or directory".
+ */
+const BROKEN_MOUNT =
+  /not connected|^Stale |^(?:Input\/output|(?:Remote )?I\/O) error|^Host is |connection|timed out|^No route|^No such device|needs cleaning/iu;
+
+/** The mounts that fail at once, hang, or are missing although /etc/fstab asks for them. */
+export const mountFaultsOf = (history: HostReadings | undefined, nowMs: number): readonly MountFault[] => {
+  if (history === undefined || !isFresh(history, nowMs)) return [];
+  const { mountErrors = [], absentMounts = [] } = history.now;
+  return [
+    ...mountErrors
+      .filter(({ error }) => BROKEN_MOUNT.test(error))
+      .map(({ mount, error }): MountFault => ({ kind: 'broken-mount', path: mount, error })),
+    ...hangFaultsOf(history, nowMs),
+    ...absentMounts.map(({ mount, ...rest }): MountFault => ({ kind: 'unmounted', path: mount, ...rest })),
+  ];
+};
+
+/** Whether the fault is a known mount that the node should have, and cannot use. */
+export const isLostMount = (fault: HostFault): fault is MountFault & { readonly path: string } =>
+  'path' in fault && fault.path !== undefined && !('isOptional' in fault);
+
+/** A routine check, and the first resync of a new array, leave all members working. */
+const arrayFaultsOf = (history: HostReadings | undefined, nowMs: number): readonly ArrayFault[] =>
+  ((history !== undefined && isFresh(history, nowMs) && history.now.arrays) || [])
+    .filter(
+      ({ state, members, failedMembers }) =>
+        state !== 'active' ||
+        failedMembers !== undefined ||
+        (members !== undefined && members.working < members.expected),
+    )
+    .map((array) => ({ kind: 'array', ...array }));
+
 /** The node's CPU is overloaded. That is no fault by itself: a healthy node may work to capacity. */
 export const isOverloaded = (history: HostShortages | undefined, nowMs: number): boolean =>
   isExhausted('cpu', history, nowMs);
@@ -197,7 +236,8 @@ export const hostFaultsOf = (
   return [
     ...memoryFaultsOf(history, nowMs),
     ...diskFaultsOf(history, services, nowMs),
-    ...hangFaultsOf(history, nowMs),
+    ...mountFaultsOf(history, nowMs),
+    ...arrayFaultsOf(history, nowMs),
     ...(shutdown ? [{ kind: 'shutdown', ...shutdown } satisfies ShutdownFault] : []),
     ...clockFaultsOf(history, commonMs, nowMs),
   ];

@@ -19,7 +19,7 @@ import { allHardDependencies, serviceByUnit } from '../../model/topology/graph.t
 import type { Service, ServiceName } from '../../model/topology.ts';
 import type { UnitTraffic } from '../../model/traffic.ts';
 import { unreachablePartnersOf } from '../health/diagnostics.ts';
-import { takesNoWrites } from '../health/host-faults.ts';
+import { isLostMount, takesNoWrites } from '../health/host-faults.ts';
 import { type ServiceVerdicts, serviceImpactsOf } from './service-impact.ts';
 
 /** "No user impact" needs more than an instance that serves: even a warning leaves a doubt. */
@@ -28,7 +28,9 @@ const isUntroubled = (one: InstanceState): boolean =>
 
 /** The node has, or may have, a fault that no service's verdict shows. */
 const hasNodeLevelFault = ({ reason, hostFaults, failedUnits = [] }: NodeState): boolean =>
-  reason?.kind === 'node-unread' || failedUnits.length > 0 || hostFaults.some(takesNoWrites);
+  reason?.kind === 'node-unread' ||
+  failedUnits.length > 0 ||
+  hostFaults.some((fault) => takesNoWrites(fault) || isLostMount(fault));
 
 /** Whether a node has a fault of its own, or an instance that seems healthy logs new errors. */
 const hasFaultOutsideVerdicts = ({ topology, facts, nodes, instances }: ClusterHealth): boolean => {

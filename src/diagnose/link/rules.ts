@@ -31,6 +31,7 @@ import { instanceOfUnit } from '../signals/delays.ts';
 import type { DependencyPath } from '../signals/dependencies.ts';
 import { dependencyPaths } from '../signals/dependencies.ts';
 import { isAboutConnection } from '../signals/log-errors.ts';
+import { failedResolvers, nameFaults } from '../signals/names.ts';
 import { hopsByAwaitedInstance, hopsText, waitStates } from '../signals/waits.ts';
 import { createGraph, type Lead, type Rule } from './graph.ts';
 import { culpritsOf, hasTooFewPeers, mostCommonCause, needsCause } from './members.ts';
@@ -156,6 +157,12 @@ const networkOfNode: LeadFinder<InstanceState> = (instance, { causes }) =>
   mayHaveUnreachablePartner(instance)
     ? leadsTo(causes.find(({ disconnects }) => disconnects?.includes(instance.node)))
     : [];
+
+/** The failed name server of the instance's node, if the instance lacks a name. */
+const failedNameServer: LeadFinder<InstanceState> = (instance, { cluster }) => {
+  const fault = nameFaults(cluster).find(({ users }) => users.includes(instance));
+  return leadsTo(...(fault ? failedResolvers(fault, cluster) : []).filter((one) => one !== instance));
+};
 
 /** A dependency on a faulty disk: the member on the same node, the leader, or any if all are affected. */
 const diskOfDependency: LeadFinder<InstanceState> = (
@@ -347,6 +354,7 @@ const INSTANCE_RULES: RuleTable<InstanceState> = [
   ['same-group', failingPeer],
   ['same-group', missingQuorum],
   ['same-node', networkOfNode],
+  ['dependency', failedNameServer],
   ['dependency', diskOfDependency],
   ['observed-wait', observedWaits],
   ['log-record', serviceInLog],

@@ -5,8 +5,10 @@
 import { unitLabel } from '../../model/actions/action-name.ts';
 import { isContainer } from '../../model/containers.ts';
 import type { PortHolder } from '../../model/follow-up-schema.ts';
-import type { HostFault } from '../../model/host.ts';
+import type { ArrayFault, HostFault } from '../../model/host.ts';
 import { formatAge, formatLatency } from '../../model/text/durations.ts';
+import { listNames } from '../../model/text/name-lists.ts';
+import { joinWithCommas } from './row.ts';
 
 /** The remedy for a `df` that hangs. */
 export const HANG_REMEDY =
@@ -21,12 +23,31 @@ export const clockOffsetFromConsoleText = (ms: number): string =>
 
 const DISK_TEXTS = { full: 'is full', 'no-inodes': 'has no inodes left', 'read-only': 'is read-only' };
 
+/** "RAID array md0 is degraded", without the details that change during a repair. */
+export const arrayStateText = ({ name, state, members }: ArrayFault): string => {
+  if (state !== 'active') return `RAID array ${name} is ${state}`;
+  const isDegraded = members !== undefined && members.working < members.expected;
+  return `RAID array ${name} ${isDegraded ? 'is degraded' : 'has a failed disk'}`;
+};
+
+/** "1 of 2 disks in sync, sdb1 failed, 12% rebuilt"; empty for an inactive array. */
+export const arrayDetailText = ({ members, failedMembers, rebuiltPercent }: ArrayFault): string =>
+  joinWithCommas(
+    members && `${members.working} of ${members.expected} disks in sync`,
+    failedMembers && `${listNames(failedMembers)} failed`,
+    rebuiltPercent === undefined ? undefined : `${rebuiltPercent}% rebuilt`,
+  );
+
 /** "/var/lib/flaredb is full", "its clock is 12 s ahead" */
 export const hostFaultText = (fault: HostFault): string => {
   if (fault.kind === 'clock') return `its clock is ${clockText(fault.ms)}`;
   if (fault.kind === 'slow-link') return `slow link, a round trip takes ${formatLatency(fault.ms)} or more`;
   if (fault.kind === 'memory') return 'its memory is used up';
   if (fault.kind === 'hanging') return `df does not answer${fault.path ? ` for ${fault.path}` : ''}`;
+  if (fault.kind === 'broken-mount') return `${fault.path} fails: ${fault.error}`;
+  if (fault.kind === 'unmounted') return `${fault.path} is in /etc/fstab, but not mounted`;
+  if (fault.kind === 'array')
+    return [arrayStateText(fault), arrayDetailText(fault)].filter(Boolean).join(': ');
   if (fault.kind === 'shutdown') {
     const [day, time = ''] = new Date(fault.atMs).toISOString().split('T');
     return `${fault.isReboot ? 'reboots' : 'powers off'} at ${time.slice(0, 5)} UTC on ${day}`;

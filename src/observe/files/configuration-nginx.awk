@@ -32,6 +32,7 @@ function directive(   name) {
   else if (name == "listen") print name field(address(word[2])) fields(3, "^(ssl|quic|udp|proxy_protocol)$");
   else if (name == "server_name") print name fields(2, "^[A-Za-z0-9*_-]*[.][A-Za-z0-9*_.-]+$|^localhost$");
   else if (name == "ssl") print name fields(2, "^on$");
+  else if (name == "resolver") print name;
   else if (name == "server") print name field(address(word[2])) fields(3, "^(backup|down|max_fails=[0-9]+|fail_timeout=[0-9a-z]+)$");
   else if (name ~ /^(proxy|fastcgi|uwsgi|scgi|grpc|memcached)_pass$/) print "pass" field(address(word[2]));
   else if (name == "hash" && word[2] !~ /^[$]((binary_|realip_)?remote_addr|proxy_protocol_addr|http_x_(forwarded_for|real_ip))([$]remote_port)?$/) print "hash_by_key";

@@ -12,7 +12,7 @@ const MAX_BACKOFF_MS = 600_000;
 
 export type DiskCommand = {
   /** The part of the output that the command prints. */
-  readonly part: 'disks' | 'inodes' | 'folders' | 'devices';
+  readonly part: 'disks' | 'inodes' | 'folders' | 'devices' | 'access';
   readonly argv: readonly string[];
   /** The mount or folder, if the command reads a single one. */
   readonly path?: string;
@@ -39,6 +39,13 @@ const folderCommands = (isBusybox: boolean, folders: readonly string[]): readonl
     : [{ part: 'folders', argv: ['df', '--output=file,target', ...folders], path }];
 };
 
+/** The command that tests whether mounts can be accessed. Its options differ from the others', which identifies it. */
+export const accessCommand = (mounts: readonly string[], path?: string): DiskCommand => ({
+  part: 'access',
+  argv: ['df', '-Pk', ...mounts],
+  path,
+});
+
 /** The hanging commands by command line: when each may run again (monotonic ms), and the length of its pause. */
 export type HangingCommands = ReadonlyMap<string, { readonly untilMs: number; readonly backoffMs: number }>;
 
@@ -55,6 +62,8 @@ export type DiskPlan = {
 export type DiskSituation = {
   readonly mounts: readonly string[];
   readonly folders: readonly string[];
+  /** The mounts that the command for all local ones has not listed. */
+  readonly unlisted?: readonly string[];
   readonly isBusybox: boolean;
   /** The command lines of the processes that hang on the node, whichever console has started them. */
   readonly processes: readonly string[];
@@ -64,7 +73,7 @@ export type DiskSituation = {
 
 /** Decides which commands run now, and which are held back. */
 export const planDisks = (situation: DiskSituation): DiskPlan => {
-  const { mounts, folders, isBusybox, processes, hanging, nowMs } = situation;
+  const { mounts, folders, unlisted = [], isBusybox, processes, hanging, nowMs } = situation;
   const isStuck = (command: DiskCommand): boolean => processes.some((line) => line.endsWith(keyOf(command)));
   const isSkipped = (command: DiskCommand): boolean =>
     isStuck(command) || nowMs < (hanging.get(keyOf(command))?.untilMs ?? 0);
@@ -88,6 +97,11 @@ export const planDisks = (situation: DiskSituation): DiskPlan => {
     ...choose(
       folderCommands(isBusybox, folders),
       folders.flatMap((folder) => folderCommands(isBusybox, [folder])),
+    ),
+    // Even a single mount must time out twice before it counts as hanging, because a file server may be busy.
+    ...choose(
+      unlisted.length > 0 ? [accessCommand(['--', ...unlisted])] : [],
+      unlisted.map((mount) => accessCommand([mount], mount)),
     ),
   ];
   return {

@@ -7,7 +7,7 @@ import { isEmptyHostReading } from '../../facts/host-samples.ts';
 import { pause } from '../../lib/pause.ts';
 import type { HostFacts } from '../../model/host.ts';
 import { dataFolders } from '../../model/topology/graph.ts';
-import { isSystemFaultless } from '../../model/unit-state.ts';
+import { isSystemFaultless, isSystemUp } from '../../model/unit-state.ts';
 import { type CollectorRun, defineCollector } from '../collect/collector.ts';
 import type { NodeShell } from '../collect/shell.ts';
 import { hasNoSignalSince } from '../systemd/signal-feed.ts';
@@ -20,16 +20,21 @@ import {
 } from './disk-commands.ts';
 import {
   hostCommand,
-  mountsToQuery,
+  hostPartsIn,
   parseHost,
   timedOutDiskCommands,
   withHangTimeout,
 } from './host-command.ts';
+import { mountsToQuery } from './mount-table.ts';
+import { afterRound, fstabPartsDue, type MountWatch, NO_MOUNTS_SEEN } from './mount-watch.ts';
 
 const TIMEOUT_MS = 5000;
 const HANG_MS = HANG_S * 1000;
-/** Three rounds are enough to detect that `df` is busybox's, that it hangs, and at which mount. */
-const MAX_ROUNDS = 3;
+/**
+ * Three rounds are enough to detect that `df` is busybox's, that it hangs, and at which mount. The mounts that it does
+ * not list may take two more.
+ */
+const MAX_ROUNDS = 5;
 const MAX_PROCESSES = 500;
 
 /** Lists the running disk commands and all mounts, without accessing any mount. */
@@ -75,6 +80,7 @@ type State = {
   isBusybox: boolean;
   hanging: HangingCommands;
   survey: Survey;
+  mountWatch: MountWatch;
   /** No command hung in the last round; undefined before the first. */
   wasClean?: boolean;
   /** systemd's last list of failed units, and when it was asked for, monotonic ms. */
@@ -96,7 +102,8 @@ const readRound = async (
   const plan = planDisks({
     ...state,
     ...latestSurvey,
-    folders: dataFolders(topology, node),
+    folders: [...new Set([...dataFolders(topology, node), ...state.mountWatch.absent])],
+    unlisted: state.mountWatch.unlisted,
     nowMs: queriedMs,
   });
   // The first failure changes the state of the system, which runs this collector again.
@@ -105,7 +112,10 @@ const readRound = async (
   const listsFailedUnits =
     !hasNoFailedUnit && !hasNoSignalSince(signalFeed?.(), state.failed?.queriedMs ?? -Infinity);
   const timeoutMs = TIMEOUT_MS + plan.toRun.length * HANG_MS;
-  const result = await shell.run(hostCommand(plan.toRun, listsFailedUnits), { timeoutMs });
+  // Mounts come and go during a boot or a shutdown.
+  const isUp = snapshot !== undefined && isSystemUp(snapshot);
+  const fstabParts = isUp ? fstabPartsDue(state.mountWatch, queriedMs) : [];
+  const result = await shell.run(hostCommand(plan.toRun, listsFailedUnits, fstabParts), { timeoutMs });
   if (!result.ok) return undefined;
   const timedOutCommands = timedOutDiskCommands(result.stdout, plan.toRun);
   state.hanging = hangingAfter(state.hanging, plan, timedOutCommands, clock.monotonic());
@@ -122,10 +132,13 @@ const readRound = async (
   else state.wasClean = hangingCommands.length === 0;
   const faultyCommands = faultyDiskCommands(plan, timedOutCommands);
   const hangingPaths = [...new Set(faultyCommands.flatMap(({ path }) => path ?? []))];
-  return {
-    host: faultyCommands.length === 0 ? host : { ...host, hangingPaths },
-    isComplete: !usedWrongDf && timedOutCommands.every(({ path }) => path !== undefined),
-  };
+  const reading = faultyCommands.length === 0 ? host : { ...host, hangingPaths };
+  if (usedWrongDf || timedOutCommands.some(({ path }) => path === undefined))
+    return { host: reading, isComplete: false };
+  const output = { linesOfPart: hostPartsIn(result.stdout), stderr: result.stderr };
+  const next = afterRound(state.mountWatch, { ...output, host: reading, faultyCommands, isUp, queriedMs });
+  state.mountWatch = next.watch;
+  return next;
 };
 
 export const hostCollector = defineCollector({
@@ -141,7 +154,13 @@ export const hostCollector = defineCollector({
   // A hanging mount has already taken several timeouts to find.
   isRoutine: (result) => result.kind === 'host' && !result.host.hangingPaths,
   limits: { timeoutMs: TIMEOUT_MS, isShared: true },
-  newState: (): State => ({ isBusybox: false, hanging: new Map(), survey: NOTHING_HANGS }),
+  keepsState: true,
+  newState: (): State => ({
+    isBusybox: false,
+    hanging: new Map(),
+    survey: NOTHING_HANGS,
+    mountWatch: NO_MOUNTS_SEEN,
+  }),
   read: async (run, state) => {
     let host: HostFacts | undefined;
     for (let round = 0; round < MAX_ROUNDS; round += 1) {

@@ -1,22 +1,23 @@
 /**
- * Builds the command that reads a node's disks, memory, load, clock, failed units, edited unit files and scheduled
- * shutdown, and parses its output. No rights are needed. Pure.
+ * Builds the command that reads a node's disks, arrays, memory, load, clock, failed units, edited unit files and
+ * scheduled shutdown, and parses its output. No rights are needed. Pure.
  */
 
-import { groupsOf } from '../../model/collections.ts';
 import { MAX_FAILED_UNITS } from '../../model/collector-results.ts';
 import type { FileSystem, HostFacts } from '../../model/host.ts';
 import { mountAbove } from '../../model/mounts.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { remoteSequence, withKillTimeout } from '../../model/text/shell-quote.ts';
 import { type Command, capturesIn, marker, splitAtMarkers } from '../collect/parts.ts';
+import { arraysIn, MDSTAT_FILE, MDSTAT_TERMS } from './arrays.ts';
 import { type DiskCommand, HANG_S } from './disk-commands.ts';
-
-const MAX_MOUNTS = 32;
-const PATH_CHARS = 200;
+import { FSTAB_COMMANDS, MOUNT_TERMS, type Mount, mountsIn, PATH_CHARS } from './mount-table.ts';
 
 /** The parts of the output. The parts about disks repeat for each command, so `parseParts` cannot split them. */
-const PARTS = ['begin', 'time', 'disks', 'inodes', 'devices', 'folders', 'mounts', 'failed', 'files', 'end'];
+const PARTS = [
+  ...['begin', 'time', 'disks', 'inodes', 'devices', 'folders', 'access'],
+  ...['mounts', 'fstab', 'optional', 'failed', 'files', 'end'],
+];
 
 /** The search terms for the wanted lines in /proc. The slash selects the line with the load. */
 const PROC_TERMS = [
@@ -28,6 +29,7 @@ const PROC_TERMS = [
   'some',
   'oom_kill',
   'cpu ',
+  ...MDSTAT_TERMS,
 ] as const;
 
 const SHUTDOWN_FILE = '/run/systemd/shutdown/scheduled';
@@ -40,10 +42,6 @@ const CHANGED_FILES = [
   ...['find', '/etc/systemd/system', '/run/systemd/system', '/usr/lib/systemd/system'],
   ...['-maxdepth', '2', '-cnewer', '/run/systemd/generator'],
 ];
-
-/** Network file systems. `df -l` leaves them out, because they may hang. */
-const REMOTE_TYPES = ['nfs', 'cifs', 'ceph', 'fuse'] as const;
-const REMOTE = /^(?:nfs4?|cifs|ceph|fuse\..+)$/u;
 
 /** Kills the command if it hangs and can be killed. The rest of the answer does not wait for it in either case. */
 export const withHangTimeout = (...command: readonly string[]): readonly string[] =>
@@ -60,16 +58,21 @@ const NOW = ['date', '+%s.%N'] as const;
 const diskCommands = (commands: readonly DiskCommand[]): readonly Command[] =>
   commands.flatMap(({ part, argv }) => [
     ['echo', marker(part)],
-    withHangTimeout(...argv),
+    // The errors of these commands are parsed, so they must not be translated.
+    withHangTimeout(...(part === 'access' ? ['env', 'LC_ALL=C'] : []), ...argv),
     ['echo', marker('time')],
     NOW,
   ]);
 
 /**
  * Builds the shell line of the host collector. Each part may be missing on a node. `listsFailedUnits` adds the list of
- * failed units, which costs the node more than all the rest.
+ * failed units, which costs the node more than all the rest. `fstabParts` adds these lists of /etc/fstab.
  */
-export const hostCommand = (commands: readonly DiskCommand[], listsFailedUnits = true): string =>
+export const hostCommand = (
+  commands: readonly DiskCommand[],
+  listsFailedUnits = true,
+  fstabParts: readonly (keyof typeof FSTAB_COMMANDS)[] = [],
+): string =>
   remoteSequence([
     ['echo', marker('begin')],
     // The clock is read first, as close as possible to the time at which the command was sent.
@@ -78,18 +81,13 @@ export const hostCommand = (commands: readonly DiskCommand[], listsFailedUnits =
       ...['grep', '-s', ...PROC_TERMS.flatMap((term) => ['-e', term]), '-e', 'USEC', '-e', 'MODE'],
       ...['/proc/loadavg', '/proc/meminfo', '/proc/stat'],
       ...['/proc/pressure/cpu', '/proc/pressure/memory', '/proc/pressure/io', '/proc/vmstat'],
-      SHUTDOWN_FILE,
+      ...[SHUTDOWN_FILE, MDSTAT_FILE],
     ],
     ...diskCommands(commands),
     ['echo', marker('mounts')],
-    // This omits the hundreds of mounts of containers. Read-only mounts are included, because they may be full by
-    // design.
-    [
-      'grep',
-      '-as',
-      ...[...REMOTE_TYPES, '/dev/', 'ro,'].flatMap((term) => ['-e', term]),
-      '/proc/self/mountinfo',
-    ],
+    // Read-only mounts are included, because they may be full by design.
+    ['grep', '-as', ...MOUNT_TERMS.flatMap((term) => ['-e', term]), '/proc/self/mountinfo'],
+    ...fstabParts.flatMap((part) => [['echo', marker(part)], FSTAB_COMMANDS[part]]),
     ...(listsFailedUnits ? FAILED_UNITS : []),
     ['echo', marker('files')],
     CHANGED_FILES,
@@ -100,76 +98,6 @@ export const hostCommand = (commands: readonly DiskCommand[], listsFailedUnits =
 const numberIn = (lines: readonly string[], pattern: RegExp): number | undefined => {
   const [digits] = capturesIn(lines, pattern);
   return digits === undefined ? undefined : Number(digits);
-};
-
-/** In `/proc/self/mountinfo`, a blank in a path is written as \040. */
-const unescapeMount = (text: string): string =>
-  text.replace(/\\([0-7]{3})/gu, (_, digits: string) => String.fromCharCode(Number.parseInt(digits, 8)));
-
-const WRITABLE_TYPE = /^(?:ext[234]|xfs|btrfs|f2fs)$/u;
-/** An image of one of these formats is always full. */
-const IMAGE = /^(?:squashfs|iso9660|udf|erofs|cramfs)$/u;
-
-const RUNTIME_MOUNT = /^\/(?:proc|sys|run|var\/lib\/(?:kubelet|docker|containers))\//u;
-
-type Mount = {
-  /** The same for all mounts of a file system. */
-  readonly device: string;
-  readonly target: string;
-  /** False for the kernel's virtual file systems, and for those of containers. */
-  readonly holdsData: boolean;
-  readonly isImage: boolean;
-  readonly isRemote: boolean;
-  readonly readOnly?: 'error' | 'deliberate';
-};
-
-/**
- * Returns why a mount is read-only; undefined if it is writable. A deliberate read-only mount has `ro` among its mount
- * options. After an error, only the superblock has it.
- */
-const readOnlyOf = (type: string, mountOptions: string, superblockOptions: string): Mount['readOnly'] => {
-  const has = (options: string, option: string): boolean => options.split(',').includes(option);
-  if (has(superblockOptions, 'emergency_ro')) return 'error';
-  if (has(mountOptions, 'ro')) return 'deliberate';
-  if (!has(superblockOptions, 'ro')) return undefined;
-  return WRITABLE_TYPE.test(type) ? 'error' : 'deliberate';
-};
-
-const mayHoldData = (target: string, source: string, type: string): boolean => {
-  if (target === '/' || source.startsWith('/dev/') || REMOTE.test(type)) return true;
-  return type === 'tmpfs' ? !RUNTIME_MOUNT.test(target) : type === 'zfs' || type === 'fuse';
-};
-
-/** Parses mountinfo: `ID PARENT DEVICE ROOT TARGET OPTIONS [TAGS] - TYPE SOURCE SUPERBLOCK_OPTIONS`. */
-const mountsIn = (lines: readonly string[]): readonly Mount[] =>
-  lines.flatMap((line): Mount | [] => {
-    const fields = line.split(' ');
-    const separatorIndex = fields.indexOf('-', 6);
-    const [, , device, , target, mountOptions = ''] = fields;
-    const [type = '', source = '', superblockOptions = ''] =
-      separatorIndex < 0 ? [] : fields.slice(separatorIndex + 1);
-    if (device === undefined || target === undefined || type === '') return [];
-    const readOnly = readOnlyOf(type, mountOptions, superblockOptions);
-    return {
-      device,
-      target: sanitiseLine(unescapeMount(target), PATH_CHARS),
-      holdsData: mayHoldData(target, source, type),
-      isImage: IMAGE.test(type),
-      isRemote: REMOTE.test(type),
-      ...(readOnly !== undefined && { readOnly }),
-    };
-  });
-
-/** A mount's path becomes part of a command, and a filter on the node refuses a whole line for one odd character. */
-const PLAIN_PATH = /^\/[\w ./:,@%+=-]*$/u;
-
-/** Returns one mount point of each file system in `/proc/self/mountinfo` that may hold data, the shortest first. */
-export const mountsToQuery = (lines: readonly string[]): readonly string[] => {
-  const mounts = mountsIn(lines)
-    .filter(({ holdsData, isImage, target }) => holdsData && !isImage && PLAIN_PATH.test(target))
-    .toSorted((a, b) => a.target.length - b.target.length);
-  const mountPoints = groupsOf(mounts, ({ device }) => device).map(([{ target }]) => target);
-  return [...new Set(mountPoints)].slice(0, MAX_MOUNTS);
 };
 
 /** Excludes `nas:/srv` and `//nas/srv`. Remote file systems are taken from the list of mounts instead. */
@@ -353,7 +281,7 @@ const pressureIn = (lines: readonly string[]): HostFacts['pressure'] => {
 };
 
 const disksIn = (
-  linesOfPart: (name: string) => readonly string[] | undefined,
+  linesOfPart: LinesOfPart,
 ): Pick<HostFacts, 'fileSystems' | 'remoteMounts' | 'linkedFolders'> => {
   const mounts = mountsIn(linesOfPart('mounts') ?? []);
   const fileSystems = fileSystemsIn(linesOfPart('disks') ?? [], linesOfPart('inodes') ?? [], mounts);
@@ -372,16 +300,24 @@ const disksIn = (
   };
 };
 
-/** Parses the output of `hostCommand`, sent at `atMs` and answered at `receivedMs`. Missing values are undefined. */
-export const parseHost = (stdout: string, atMs: number, receivedMs: number): HostFacts => {
+/** Returns the lines of all parts of a name; undefined if there is none. */
+export type LinesOfPart = (name: string) => readonly string[] | undefined;
+
+/** Splits the output of `hostCommand`. */
+export const hostPartsIn = (stdout: string): LinesOfPart => {
   const parts = splitAtMarkers(stdout, PARTS);
-  /** The lines of all parts of this name; undefined if there is none. */
-  const linesOfPart = (name: string): readonly string[] | undefined => {
+  return (name) => {
     // Text before the first marker has an empty name, and counts as part of `begin`.
     const sections = parts.filter((section) => (section.name || 'begin') === name);
     return sections.length === 0 ? undefined : sections.flatMap(({ lines }) => lines);
   };
+};
+
+/** Parses the output of `hostCommand`, sent at `atMs` and answered at `receivedMs`. Missing values are undefined. */
+export const parseHost = (stdout: string, atMs: number, receivedMs: number): HostFacts => {
+  const linesOfPart = hostPartsIn(stdout);
   const head = linesOfPart('begin') ?? [];
+  const arrays = arraysIn(head);
   const failedUnits = linesOfPart('failed')?.flatMap((line) => FAILED_UNIT_LINE.exec(line)?.[1] ?? []);
   const changedUnits = changedUnitsIn(linesOfPart('files') ?? []);
   // Of several mounts at one place, the last one counts.
@@ -389,6 +325,7 @@ export const parseHost = (stdout: string, atMs: number, receivedMs: number): Hos
   return {
     atMs,
     ...disksIn(linesOfPart),
+    ...(arrays.length > 0 && { arrays }),
     ...memoryIn(head),
     load: numberIn(head, /^\/proc\/loadavg:(\d+\.\d+) /u),
     cpuTicks: cpuTicksIn(head),

@@ -10,6 +10,7 @@ import { shutdownCollector } from '../host/shutdown.ts';
 import { backendsCollector } from '../journal/balancer-backends.ts';
 import { logErrorsCollector } from '../journal/log-errors.ts';
 import { backlogCollector, logSamplesCollector } from '../journal/log-samples.ts';
+import { namesCollector } from '../names/names-collector.ts';
 import { diagnosticsCollector } from '../processes/diagnostics.ts';
 import { limitsCollector } from '../processes/limits.ts';
 import { programsCollector } from '../processes/managed-programs.ts';
@@ -66,6 +67,7 @@ export const COLLECTORS: readonly Collector[] = [
   changesCollector,
   backlogCollector,
   followUpsCollector,
+  namesCollector,
   unitHistoryCollector,
   sudoLogCollector,
   unitListCollector,

@@ -1,5 +1,5 @@
 /**
- * Collects the tasks, open files and sockets of a node's failing instances, and tests whether the node can resolve and
+ * Collects the tasks, open files and sockets of a node's failing instances, and tests whether the node can
  * reach their partners, which are the instances that they talk to. No rights are needed. A run of an instance is one
  * invocation of its unit, and a query is one reading of the node.
  */
@@ -15,21 +15,18 @@ import type {
 import type { Focus } from '../../model/focus.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { nodeByName } from '../../model/lookup.ts';
-import { hostNameOf, partnersOf, SSH_PORT } from '../../model/partners.ts';
-import { withKillTimeout } from '../../model/text/shell-quote.ts';
+import { partnersOf, SSH_PORT } from '../../model/partners.ts';
 import { serviceByName } from '../../model/topology/graph.ts';
 import { isSystemUnit } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { isFailing, isUp } from '../../model/unit-state.ts';
 import { type CollectorRun, defineCollector } from '../collect/collector.ts';
-import { type Lines, numberedParts } from '../collect/parts.ts';
 import { LISTENING_COMMAND, socketsIn } from '../sockets/sockets.ts';
 import { count, type Fields, parseBlocks, showCommand } from '../systemd/properties.ts';
 import { openFilesIn, processCommands, tryEndpoints } from './process-stats.ts';
 
 const MAX_INSTANCES = 16;
 const MAX_ENDPOINTS = 24;
-const MAX_NAMES = 4;
 const MAX_SOCKETS = 8;
 /** The delay before a node is asked again, because the first answer may predate the full effect of the fault. */
 const REPEAT_AFTER_MS = 10_000;
@@ -43,23 +40,11 @@ const QUERIES_PER_RUN = 2;
 const MAX_FAILURES_IN_ROW = 2;
 const TASKS = { used: ['TasksCurrent', count], limit: ['TasksMax', count] } as const;
 
-/**
- * The commands of one query. The numbered parts resolve `localhost` and then `names`. If `localhost` fails, the other
- * results mean nothing.
- */
-export const diagnosticsParts = (
-  units: readonly UnitName[],
-  pids: readonly number[],
-  names: readonly string[],
-) => ({
+/** The commands of one query. */
+export const diagnosticsParts = (units: readonly UnitName[], pids: readonly number[]) => ({
   tasks: units.length === 0 ? undefined : [showCommand(TASKS, units)],
   processes: processCommands(pids),
   sockets: [LISTENING_COMMAND],
-  ...numberedParts(
-    (names.length === 0 ? [] : ['localhost', ...names]).map((name) =>
-      withKillTimeout(1, 'getent', 'ahosts', name),
-    ),
-  ),
 });
 
 /** The ports of an instance, those of its checks first. A check with a host of its own may be about another machine. */
@@ -214,7 +199,6 @@ const instanceDiagnostics = (
 const readDiagnostics = async (
   { shell, clock, cluster, focus }: CollectorRun & { readonly cluster: Cluster; readonly focus: Focus },
   instances: readonly InstanceState[],
-  nodesToResolve: readonly NodeName[],
   wasQueriedTwice: (instance: InstanceState) => boolean,
 ): Promise<Diagnostics | undefined> => {
   const atMs = clock.now();
@@ -222,7 +206,6 @@ const readDiagnostics = async (
   const commands = diagnosticsParts(
     runningUnits.flatMap(({ unit }) => (isSystemUnit(unit) ? unit : [])),
     runningUnits.flatMap(({ mainPid }) => mainPid || []),
-    nodesToResolve.map((node) => hostNameOf(cluster, node)),
   );
   // A server logs each connection that sends nothing, and MySQL blocks a host after a hundred of them.
   const endpoints = instances.flatMap((instance) =>
@@ -238,8 +221,6 @@ const readDiagnostics = async (
     connectTo(shell, endpoints),
   ]);
   if (!result.ok) return undefined;
-  const lookups: Readonly<Record<string, Lines>> = parts;
-  const resolves = (index: number): boolean => lookups[`item${index}`]?.some((line) => line !== '') === true;
   const hasSocketTable = parts.sockets.some((line) => line.startsWith('Netid '));
   const reading: NodeReading = {
     atMs,
@@ -248,11 +229,7 @@ const readDiagnostics = async (
     tasks: parseBlocks(TASKS, parts.tasks),
     connectOutcomes,
   };
-  const resolvesLocalhost = resolves(0);
   return {
-    names: resolvesLocalhost
-      ? nodesToResolve.map((node, index) => ({ node, resolves: resolves(index + 1) }))
-      : [],
     instances: instances.map((instance) => instanceDiagnostics(instance, cluster, focus, reading)),
   };
 };
@@ -262,12 +239,9 @@ type State = {
   /** When the last query ended, monotonic ms. */
   queriedMs: number;
   failuresInRow: number;
-  /** By the id of an instance, or the name of a node that is resolved. */
+  /** By the id of an instance. */
   queryCounts: Map<string, typeof NO_QUERIES>;
 };
-
-/** The failing instances of a node, and the other nodes whose host names it should resolve. */
-type Targets = { readonly instances: readonly InstanceState[]; readonly nodesToResolve: readonly NodeName[] };
 
 const queryCountOf = ({ queryCounts }: State, key: string) => queryCounts.get(key) ?? NO_QUERIES;
 
@@ -277,22 +251,15 @@ const isUndiagnosed = (instance: InstanceState, focus: Focus): boolean =>
 const wasRunQueriedTwice = (instance: InstanceState, focus: Focus, state: State): boolean =>
   !isUndiagnosed(instance, focus) && queryCountOf(state, instance.id).queriesOfLastRun >= QUERIES_PER_RUN;
 
-const chooseTargets = (cluster: Cluster, focus: Focus, node: NodeName, { lastResult }: State): Targets => {
-  const failingInCluster = focus.instancesToDiagnose(lastResult);
-  const instances = failingInCluster.filter((instance) => instance.node === node).slice(0, MAX_INSTANCES);
-  // The partners of failing instances on other nodes count too, so that the lookups of the nodes can be compared.
-  const partners = [...instances, ...failingInCluster]
-    .slice(0, MAX_INSTANCES)
-    .flatMap((instance) => (isUp(instance.unit) ? partnersOf(instance, cluster) : []));
-  const nodesToResolve = [...new Set(partners.map((partner) => partner.node))]
-    .filter((name) => name !== node && /^[a-z\d][\w.-]*$/iu.test(hostNameOf(cluster, name)))
-    .slice(0, MAX_NAMES);
-  return { instances, nodesToResolve };
-};
+const chooseTargets = (focus: Focus, node: NodeName, { lastResult }: State): readonly InstanceState[] =>
+  focus
+    .instancesToDiagnose(lastResult)
+    .filter((instance) => instance.node === node)
+    .slice(0, MAX_INSTANCES);
 
 /** Whether a target is new, or must be diagnosed again: for the second time, or to notice its repair. */
 const isQueryDue = (
-  { instances, nodesToResolve }: Targets,
+  instances: readonly InstanceState[],
   focus: Focus,
   state: State,
   nowMs: number,
@@ -302,13 +269,17 @@ const isQueryDue = (
     if (isUndiagnosed(instance, focus)) return queryCountOf(state, instance.id).runs < MAX_RUNS;
     return hasWaited && (!wasRunQueriedTwice(instance, focus, state) || focus.hasDiagnosedFault(instance));
   };
-  const hasNewName = nodesToResolve.some((name) => queryCountOf(state, name).queriesOfLastRun === 0);
   const mayRetry = state.failuresInRow < MAX_FAILURES_IN_ROW || hasWaited;
-  return (instances.some(isInstanceDue) || hasNewName) && mayRetry;
+  return instances.some(isInstanceDue) && mayRetry;
 };
 
 /** Stores the result of a successful query, and counts the query for each of its targets. */
-const recordResult = (state: State, result: Diagnostics, { instances }: Targets, focus: Focus): void => {
+const recordResult = (
+  state: State,
+  result: Diagnostics,
+  instances: readonly InstanceState[],
+  focus: Focus,
+): void => {
   state.failuresInRow = 0;
   state.lastResult = result;
   const idsWithNewRun = new Set<string>(
@@ -320,17 +291,16 @@ const recordResult = (state: State, result: Diagnostics, { instances }: Targets,
   }
 };
 
-const restrictTo = ({ instances, nodesToResolve }: Targets, result: Diagnostics): Diagnostics => ({
+const restrictTo = (instances: readonly InstanceState[], result: Diagnostics): Diagnostics => ({
   instances: result.instances.filter(({ service }) =>
     instances.some((instance) => instance.service === service),
   ),
-  names: result.names.filter(({ node }) => nodesToResolve.includes(node)),
 });
 
 /**
  * Diagnoses each new fault, and once more a little later. After that the node is asked only while the diagnosis is the
- * reported cause, because nothing else would show the repair. Nodes without a fault are asked only whether they resolve
- * the same names. Between queries, the collector returns the part of the last result that still applies.
+ * reported cause, because nothing else would show the repair. Between queries, the collector returns the part
+ * of the last result that still applies.
  */
 export const diagnosticsCollector = defineCollector({
   name: 'diagnostics',
@@ -346,25 +316,19 @@ export const diagnosticsCollector = defineCollector({
   read: async (run, state) => {
     const { cluster, focus, clock } = run;
     if (cluster === undefined || focus === undefined) return undefined;
-    const targets = chooseTargets(cluster, focus, run.node.name, state);
-    const { instances, nodesToResolve } = targets;
+    const instances = chooseTargets(focus, run.node.name, state);
     // The counts of former targets are dropped, so that their next fault is diagnosed anew.
-    const keys = [...instances.map(({ id }) => id), ...nodesToResolve];
+    const keys = instances.map(({ id }) => id);
     state.queryCounts = new Map(keys.map((key) => [key, queryCountOf(state, key)]));
-    if (isQueryDue(targets, focus, state, clock.monotonic())) {
+    if (isQueryDue(instances, focus, state, clock.monotonic())) {
       const wasQueriedTwice = (instance: InstanceState): boolean =>
         wasRunQueriedTwice(instance, focus, state);
-      const result = await readDiagnostics(
-        { ...run, cluster, focus },
-        instances,
-        nodesToResolve,
-        wasQueriedTwice,
-      );
+      const result = await readDiagnostics({ ...run, cluster, focus }, instances, wasQueriedTwice);
       state.queriedMs = clock.monotonic();
       if (result === undefined) state.failuresInRow += 1;
-      else recordResult(state, result, targets, focus);
+      else recordResult(state, result, instances, focus);
     }
-    state.lastResult &&= restrictTo(targets, state.lastResult);
+    state.lastResult &&= restrictTo(instances, state.lastResult);
     return state.lastResult;
   },
 });

@@ -239,5 +239,6 @@ export const interpretNginx = (directives: readonly Directive[]): InterpretedCon
     errorLogs: pathsOf(errorLogs),
     sites: distinct(sitesOf(servers)),
     upstreams: distinct(upstreamsOf(allDirectives)),
+    ...(hasDirective(allDirectives, 'resolver') && { hasOwnResolver: true }),
   };
 };

@@ -56,6 +56,8 @@ export type ServerConfiguration = LogConfiguration &
     readonly listeners?: readonly Listener[];
     /** Only for HAProxy: the path of its runtime API, not sanitised; absent if no socket accepts changes. */
     readonly adminSocket?: string;
+    /** Only for nginx: it has a `resolver`, and so may start although a name of an upstream does not resolve. */
+    readonly hasOwnResolver?: true;
     /** Only for nginx: its `upstream` blocks; absent if it has none. */
     readonly upstreamGroups?: readonly Backend[];
   };

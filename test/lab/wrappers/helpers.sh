@@ -80,3 +80,10 @@ start_wiki() {
 set_password() { host "docker exec wiki-db-1 /usr/lib/postgresql/17/bin/psql -qc \"alter user postgres password '$1'\""; }
 # The lab cannot limit memory, so SIGKILL stands for the OOM killer.
 kill_database() { host 'kill -9 "$(docker inspect -f "{{.State.Pid}}" wiki-db-1)"'; }
+
+# name_server: makes dnsmasq the host's only name server. It knows the name db.internal, from /etc/internal-hosts.
+name_server() {
+  host 'echo 127.0.0.1 db.internal >/etc/internal-hosts; rm -f /etc/resolv.conf; echo nameserver 127.0.0.1 >/etc/resolv.conf'
+  unit dnsmasq 'ExecStart=/usr/sbin/dnsmasq -k --no-resolv --local=/#/ --addn-hosts=/etc/internal-hosts'
+  await 'getent hosts db.internal'
+}
