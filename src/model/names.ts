@@ -7,7 +7,7 @@ const flag = z.literal(true).optional();
 const lookupSchema = z.object({
   name: z.string(),
   /** `slow`: the lookup had not ended at its time limit. */
-  result: z.enum(['found', 'missing', 'slow']),
+  outcome: z.enum(['found', 'missing', 'slow']),
   /** The node that has this name. */
   node: z.string().optional(),
   /** A unit whose configuration has this name. */
@@ -30,7 +30,7 @@ export type NameServer = Shape<typeof nameServerSchema>;
 export const namesSchema = z.object({
   /** When the node was last read in full, by our clock. */
   atMs: z.number(),
-  /** When a name or a server last began to fail, by our clock; the time of the first reading at the earliest. */
+  /** When a name or a server last began to fail, by our clock; the console's start if the first reading showed it. */
   sinceMs: z.number(),
   lookups: z.array(lookupSchema),
   /** Empty if the node does not use DNS. */

@@ -57,7 +57,7 @@ export const diagnosticsRows = (
   if (!isUp(unit)) return [['its ports', holders]];
 
   const lookupTexts = (cluster.facts.names.get(node)?.lookups ?? []).map(
-    ({ name, result }) => `${name} ${result === 'found' ? 'resolves' : 'does not resolve'}`,
+    ({ name, outcome }) => `${name} ${outcome === 'found' ? 'resolves' : 'does not resolve'}`,
   );
   const { roundTripMs } = processStats ?? {};
   const roundTripText =

@@ -45,7 +45,7 @@ const detectionOf = (group: readonly [NameFault, ...NameFault[]], cluster: Clust
   const namesText = listNames(names);
   const isDnsLost = first.silent.length > 0;
   const verb = names.length === 1 ? 'does' : 'do';
-  const inTime = lookups.every(({ result }) => result === 'slow') ? ' in time' : '';
+  const inTime = lookups.every(({ outcome }) => outcome === 'slow') ? ' in time' : '';
   const problem = isDnsLost ? 'Names do not resolve' : `${namesText} ${verb} not resolve${inTime}`;
   const servers = serversText(first);
   const users = group.flatMap((fault) => fault.users);
@@ -58,8 +58,8 @@ const detectionOf = (group: readonly [NameFault, ...NameFault[]], cluster: Clust
     impact: `New connections to ${namesText || 'host names'} fail or wait there.`,
     evidence: group.flatMap((fault) =>
       fault.lookups.map(
-        ({ name, result }) =>
-          `getent ahosts ${name} on ${fault.node}: ${result === 'slow' ? 'no answer' : 'not found'}`,
+        ({ name, outcome }) =>
+          `getent ahosts ${name} on ${fault.node}: ${outcome === 'slow' ? 'no answer' : 'not found'}`,
       ),
     ),
     ...(servedBy.length > 0

@@ -22,6 +22,7 @@ import { serviceTitle } from '../../model/topology/graph.ts';
 import { checkedContainer } from '../../model/unit-internals.ts';
 import { hasFailed, isActivating, isDownForGood, isInRestartLoop, isUp } from '../../model/unit-state.ts';
 import { waitObstacle } from '../follow-ups/start-type.ts';
+import { isLostMount } from '../health/host-faults.ts';
 import { hasBootGrace } from '../health/power.ts';
 import { hostFaultText } from '../reasons/host-text.ts';
 import { reasonText } from '../reasons/text.ts';
@@ -244,7 +245,10 @@ export const NOTICE_DETECTORS: readonly Detector[] = [
     },
     ({ nodes }) =>
       [...nodes.values()].flatMap(({ name, hostFaults }) =>
-        hostFaults.map((fault) => `${name} · ${hostFaultText(fault)}`),
+        hostFaults
+          // These have causes of their own.
+          .filter((fault) => fault.kind !== 'array' && !isLostMount(fault))
+          .map((fault) => `${name} · ${hostFaultText(fault)}`),
       ),
   ),
   noticeDetector(

@@ -64,15 +64,15 @@ const partnerNodes = oncePerCluster((cluster) =>
 );
 
 /** Whether only DNS can have resolved the name. Some systems answer for a node's own name themselves. */
-const isFoundInDns = ({ result, isInHostsFile, node }: Lookup, askingNode: NodeName): boolean =>
-  result === 'found' && !isInHostsFile && node !== askingNode;
+const isFoundInDns = ({ outcome, isInHostsFile, node }: Lookup, askingNode: NodeName): boolean =>
+  outcome === 'found' && !isInHostsFile && node !== askingNode;
 
 /** What works on some node: the names that resolve, those that do so through DNS, and the servers that answer. */
 const workingAnywhere = oncePerCluster(({ facts }) => {
   const lookups = [...facts.names].flatMap(([from, names]) =>
     names.lookups.map((lookup) => ({ from, lookup })),
   );
-  const found = lookups.filter(({ from, lookup }) => lookup.result === 'found' && lookup.node !== from);
+  const found = lookups.filter(({ from, lookup }) => lookup.outcome === 'found' && lookup.node !== from);
   const servers = [...facts.names.values()].flatMap((names) => names.servers);
   return {
     names: new Set(found.map(({ lookup }) => lookup.name)),
@@ -102,18 +102,23 @@ const wrongLookups = (node: NodeName, names: NodeNames, isDnsSilent: boolean, cl
   const partners = partnerNodes(cluster).flatMap(({ instance, nodes }) =>
     instance.node === node ? nodes : [],
   );
-  return names.lookups.filter(({ name, result, wasFound, unit, node: owner }) => {
+  return names.lookups.filter(({ name, outcome, wasFound, unit, node: owner }) => {
     // A DHCP server or a cloud forgets the name of a host that is switched off.
-    if (result === 'found' || (owner !== undefined && !isDnsSilent && isNodeUnreachable(cluster, owner)))
+    if (outcome === 'found' || (owner !== undefined && !isDnsSilent && isNodeUnreachable(cluster, owner)))
       return false;
-    if (wasFound) return true;
     const logged = errors.filter(({ text }) => unresolvedNameIn(text) === name);
+    // The unit's usual lines of success have stopped with this error, so the name has resolved until then.
+    if (logged.some(({ hasReplacedUsual }) => hasReplacedUsual)) return true;
+    const isNeeded = unit !== undefined || logged.some(({ isNew }) => isNew);
+    if (isNeeded && (isDnsSilent || outcome === 'slow')) return true;
     const isUsed =
       unit !== undefined || logged.length > 0 || (owner !== undefined && partners.includes(owner));
+    // Any other name is looked up only for comparison with the node that needs it.
+    if (wasFound && (isUsed || owner !== undefined)) return true;
     const elsewhere = workingAnywhere(cluster);
-    if (isUsed && elsewhere.names.has(name)) return true;
     return (
-      isDnsSilent && (unit !== undefined || logged.some(({ isNew }) => isNew) || elsewhere.dnsNames.has(name))
+      (isUsed && elsewhere.names.has(name)) ||
+      (isDnsSilent && owner !== undefined && elsewhere.dnsNames.has(name))
     );
   });
 };
@@ -135,7 +140,7 @@ const isDnsExpected = (node: NodeName, names: NodeNames, cluster: ClusterHealth)
 
 const nameFaultOn = (node: NodeName, names: NodeNames, cluster: ClusterHealth): NameFault | [] => {
   const silent = names.lookups.some((lookup) => isFoundInDns(lookup, node)) ? [] : silentServers(names);
-  if (silent.length === 0 && names.lookups.every(({ result }) => result === 'found')) return [];
+  if (silent.length === 0 && names.lookups.every(({ outcome }) => outcome === 'found')) return [];
   const lookups = wrongLookups(node, names, silent.length > 0, cluster);
   if (lookups.length === 0 && (silent.length === 0 || !isDnsExpected(node, names, cluster))) return [];
   const errors = lookupErrorsOn(node, cluster).filter(({ text }) => {

@@ -13,7 +13,8 @@ import { withKillTimeout } from '../../model/text/shell-quote.ts';
 import { isSystemUp, isUp, unitIn } from '../../model/unit-state.ts';
 import { type CollectorRun, defineCollector } from '../collect/collector.ts';
 import { SCRIPT_TIMEOUT_MS } from '../collect/scripts.ts';
-import { lastReadServers, readServers } from '../servers/read-servers.ts';
+import { knownConfigurations, readConfiguration } from '../servers/read-configuration.ts';
+import type { Syntax } from '../servers/types.ts';
 import { namesCommand, parseNames } from './script.ts';
 
 /** All nodes ask for the names of the same first nodes, so that their answers can be compared. */
@@ -41,17 +42,27 @@ type State = {
   checkedMs: number;
 };
 
-const configuredNames = ({ shell, snapshot }: CollectorRun): readonly WantedName[] =>
-  [...lastReadServers(shell)]
-    .filter(([unit]) => isUp(unitIn(snapshot, unit)))
-    .flatMap(([unit, { configuration }]) =>
-      (configuration?.upstreams ?? []).map(({ host: name = '' }) => ({
-        name,
-        unit,
-        isProven: configuration?.syntax === 'nginx' && !configuration.hasOwnResolver,
-      })),
-    )
-    .filter(({ name }) => isHostName(name));
+/** The configurations of running servers that discovery or the search for logs has read. */
+const runningServers = ({ shell, snapshot }: CollectorRun) =>
+  [...knownConfigurations(shell)].flatMap(([key, reading]) => {
+    const [syntax, unit = ''] = key.split(' ');
+    return isUp(unitIn(snapshot, unit)) ? { ...reading, syntax: syntax as Syntax, unit } : [];
+  });
+
+const configuredNames = (run: CollectorRun): readonly WantedName[] =>
+  runningServers(run).flatMap(({ syntax, unit, configuration: { upstreams, hasOwnResolver } }) =>
+    upstreams.flatMap(({ host: name = '' }) =>
+      isHostName(name) ? { name, unit, isProven: syntax === 'nginx' && !hasOwnResolver } : [],
+    ),
+  );
+
+/** Reads the configurations with failing names again if their files have changed: the name may have been replaced. */
+const refreshConfigurations = async (run: CollectorRun, names: NodeNames | undefined): Promise<void> => {
+  for (const { syntax, unit, startedMs } of run.isOnce ? [] : runningServers(run)) {
+    if (names?.lookups.some((one) => one.unit === unit && one.outcome !== 'found'))
+      await readConfiguration(run.shell, syntax, unit, { startedMs });
+  }
+};
 
 const wantedNames = (run: CollectorRun, requests: NameRequests): readonly WantedName[] => {
   const { cluster, node: ownNode } = run;
@@ -73,16 +84,16 @@ const wantedNames = (run: CollectorRun, requests: NameRequests): readonly Wanted
 
 /** The names and the servers that fail. */
 const failuresIn = ({ lookups, servers }: Pick<NodeNames, 'lookups' | 'servers'>): readonly string[] => [
-  ...lookups.flatMap(({ name, result }) => (result === 'found' ? [] : name)),
+  ...lookups.flatMap(({ name, outcome }) => (outcome === 'found' ? [] : name)),
   ...silentServers({ servers }).map(({ address }) => address),
 ];
 
 const hasResolved = (name: string, names: NodeNames | undefined): boolean =>
-  names?.lookups.some((one) => one.name === name && (one.result === 'found' || one.wasFound)) === true;
+  names?.lookups.some((one) => one.name === name && (one.outcome === 'found' || one.wasFound)) === true;
 
 /** Runs the script once, and adds what is known from the `last` reading. Undefined if the node does not answer. */
 const readOnce = async (
-  { shell, clock }: CollectorRun,
+  { shell, clock, cluster }: CollectorRun,
   wanted: readonly WantedName[],
   seconds: number,
   last: NodeNames | undefined,
@@ -94,15 +105,16 @@ const readOnce = async (
   if (reading === undefined) return undefined;
   const lookups = reading.lookups.map((lookup): Lookup => {
     const { isProven, ...origin } = wanted.find(({ name }) => name === lookup.name) ?? ({} as WantedName);
-    const wasFound = lookup.result !== 'found' && (isProven || hasResolved(lookup.name, last));
+    const wasFound = lookup.outcome !== 'found' && (isProven || hasResolved(lookup.name, last));
     return { ...origin, ...lookup, ...(wasFound && { wasFound }) };
   });
   const { servers, isReconfigured } = reading;
   const knownFailures = last ? failuresIn(last) : [];
   const hasNewFailure = failuresIn({ lookups, servers }).some((one) => !knownFailures.includes(one));
+  const sinceMs = hasNewFailure ? atMs : last?.sinceMs;
   return {
     atMs,
-    sinceMs: last === undefined || hasNewFailure ? atMs : last.sinceMs,
+    sinceMs: (last ? sinceMs : cluster?.facts.startedAtMs) ?? atMs,
     lookups,
     servers,
     ...((last?.hasAnswered || servers.some(({ answers }) => answers)) && { hasAnswered: true }),
@@ -123,15 +135,10 @@ const needsConfirmation = (names: NodeNames, last: NodeNames | undefined): boole
 const readInFull = async (run: CollectorRun, requests: NameRequests, { last }: State) => {
   // A lookup that only takes long must not pass and fail in turn.
   const seconds = requests.isFailing ? CONFIRMATION.lookupS : LOOKUP_S;
-  const rereadConfigurations = async (names: NodeNames | undefined): Promise<void> => {
-    // The operator may have replaced the name.
-    const units = names?.lookups.flatMap(({ result, unit }) => (result !== 'found' && unit) || []) ?? [];
-    if (units.length > 0 && !run.isOnce) await readServers(run.shell, [...new Set(units)]);
-  };
-  if (requests.isFailing) await rereadConfigurations(last);
+  if (requests.isFailing) await refreshConfigurations(run, last);
   const first = await readOnce(run, wantedNames(run, requests), seconds, last);
   if (first === undefined || !needsConfirmation(first, last)) return first;
-  await Promise.all([pause(CONFIRMATION.pauseMs, run.shell.signal), rereadConfigurations(first)]);
+  await Promise.all([pause(CONFIRMATION.pauseMs, run.shell.signal), refreshConfigurations(run, first)]);
   return readOnce(run, wantedNames(run, requests), CONFIRMATION.lookupS, last);
 };
 
@@ -142,7 +149,7 @@ const readIntervalMs = (
 ): number => {
   if (isFailing) return READ_EVERY_MS.failing;
   const checksDns = lookups.some(
-    ({ result, isInHostsFile, node }) => result === 'found' && !isInHostsFile && node !== ownNode,
+    ({ outcome, isInHostsFile, node }) => outcome === 'found' && !isInHostsFile && node !== ownNode,
   );
   return !checksDns && servers.some(({ answers }) => answers)
     ? READ_EVERY_MS.serversOnly
@@ -151,7 +158,7 @@ const readIntervalMs = (
 
 /** Whether the names that have resolved still do, if their check is due. True if ssh fails, which shows nothing. */
 const stillResolve = async ({ shell, clock, node }: CollectorRun, state: State): Promise<boolean> => {
-  const found = state.last?.lookups.filter(({ result }) => result === 'found') ?? [];
+  const found = state.last?.lookups.filter(({ outcome }) => outcome === 'found') ?? [];
   // Nearly every node has its own name in /etc/hosts. The next full reading is soon enough for that one.
   const isWorthChecking = found.some((one) => one.node !== node.name || !one.isInHostsFile);
   if (!isWorthChecking || clock.monotonic() - state.checkedMs < CHECK_EVERY_MS) return true;

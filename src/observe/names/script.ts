@@ -59,13 +59,13 @@ export const namesCommand = (names: readonly string[], seconds: number): Command
 
 /** What the script has found. A name is left out if getent could not run. */
 export type NamesReading = {
-  readonly lookups: readonly Pick<Lookup, 'name' | 'result' | 'isInHostsFile'>[];
+  readonly lookups: readonly Pick<Lookup, 'name' | 'outcome' | 'isInHostsFile'>[];
   readonly servers: readonly NameServer[];
   readonly isReconfigured: boolean;
 };
 
 /** By the exit code of getent, or that of timeout. */
-const LOOKUP_RESULTS: ReadonlyMap<string, Lookup['result']> = new Map([
+const LOOKUP_OUTCOMES: ReadonlyMap<string, Lookup['outcome']> = new Map([
   ['0', 'found'],
   ['2', 'missing'],
   ['124', 'slow'],
@@ -96,8 +96,8 @@ export const parseNames = (stdout: string, names: readonly string[]): NamesReadi
   const [changedS, bootedS] = [...valuesOf('changed').values()];
   return {
     lookups: names.flatMap((name) => {
-      const result = LOOKUP_RESULTS.get(exitCodes.get(name) ?? '');
-      return result ? { name, result, ...(listed.has(name) && { isInHostsFile: true as const }) } : [];
+      const outcome = LOOKUP_OUTCOMES.get(exitCodes.get(name) ?? '');
+      return outcome ? { name, outcome, ...(listed.has(name) && { isInHostsFile: true as const }) } : [];
     }),
     servers: [...serversOf('server'), ...serversOf('upstream')],
     isReconfigured: Number(changedS) > Number(bootedS) + END_OF_BOOT_S,

@@ -39,12 +39,6 @@ const programOf = (command: string): string => {
   return APACHE_SCRIPT.test(program) ? 'apache2' : cleanName(program);
 };
 
-const serversByConnection = new WeakMap<object, ReadonlyMap<UnitName, Server>>();
-
-/** What `readServers` has last found for each unit of the node, whoever has called it. A unit may have stopped since. */
-export const lastReadServers = ({ key }: NodeShell): ReadonlyMap<UnitName, Server> =>
-  serversByConnection.get(key) ?? new Map();
-
 /**
  * One entry per running unit: the base name of its main program; with the configuration if that is nginx (openresty,
  * angie), Apache (apache2, httpd) or HAProxy. Undefined if the node does not answer. The configuration is absent if the
@@ -71,6 +65,5 @@ export const readServers = async (
     if (!hasResponded) return undefined;
     if (configuration) servers.set(unit, { program, configuration: { ...configuration, syntax } });
   }
-  if (servers.size > 0) serversByConnection.set(shell.key, new Map([...lastReadServers(shell), ...servers]));
   return servers;
 };

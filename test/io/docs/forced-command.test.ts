@@ -27,7 +27,7 @@ import { ANY_DAYS, listCommand } from '../../../src/observe/files/listing.ts';
 import { readCommand } from '../../../src/observe/files/read-ranges.ts';
 import { FOLLOW_UP_SCRIPT } from '../../../src/observe/follow-ups/script.ts';
 import { LIST_PROCESSES, readActivity } from '../../../src/observe/host/activity.ts';
-import { planDisks } from '../../../src/observe/host/disk-commands.ts';
+import { accessCommand, planDisks } from '../../../src/observe/host/disk-commands.ts';
 import { HANG_SURVEY_PARTS, PROGRAM_NAMES_COMMAND } from '../../../src/observe/host/host-collector.ts';
 import { hostCommand } from '../../../src/observe/host/host-command.ts';
 import { SHUTDOWN_PARTS } from '../../../src/observe/host/shutdown.ts';
@@ -182,10 +182,11 @@ describe('the forced command', () => {
     ],
     ['account names for the sudo log', remoteCommand(accountsCommand(['0'])), /^root:/],
     ['listening ports', partsLine(LISTENERS_PARTS), /ran ss -n -t state listening/],
+    ['the diagnostics', partsLine(diagnosticsParts(units, [process.pid])), /TasksMax[\s\S]*ran ss/],
     [
-      'the diagnostics',
-      partsLine(diagnosticsParts(units, [process.pid], ['localhost'])),
-      /TasksMax[\s\S]*ran ss[\s\S]*STREAM/,
+      'access to mounts, and /etc/fstab',
+      hostCommand([accessCommand(['--', '/'])], false, ['fstab', 'optional']),
+      /% \/\n[\s\S]*plasmatop:optional/,
     ],
     [
       'the workers of a process',

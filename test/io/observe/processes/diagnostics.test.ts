@@ -54,7 +54,7 @@ it.runIf(['sshd', 'ss'].every((name) => missingToolReason(name) === undefined))(
     const collectFor = (world: typeof initialWorld) => runCollector({ cluster: evaluateWorld(world) });
 
     expect(await collectFor(healthyWorld)).toBeUndefined();
-    const response = (await collectFor(failingWorld)) ?? { instances: [], names: [] };
+    const response = (await collectFor(failingWorld)) ?? { instances: [] };
     expect(response.instances).toMatchObject([{ sockets: [{ port, address: '127.0.0.1', waiting: 0 }] }]);
     const diagnosedWorld = withObservations(failingWorld, [
       { kind: 'diagnostics', node: 'node01', response },
@@ -66,7 +66,7 @@ it.runIf(['sshd', 'ss'].every((name) => missingToolReason(name) === undefined))(
     monotonicMs += 10_000;
     runLineSpy.mockResolvedValueOnce({ ok: false, failure: FEW_SESSIONS, sent: false, durationMs: 0 });
     expect(await collectFor(diagnosedWorld)).toEqual(response);
-    expect(await collectFor(healthyWorld)).toEqual({ instances: [], names: [] });
+    expect(await collectFor(healthyWorld)).toEqual({ instances: [] });
     expect(runLineSpy).toHaveBeenCalledTimes(2);
   },
 );

@@ -8,7 +8,9 @@ import { afterPolls, evaluateWorld, withObservations, worldWithNodes } from '../
 
 test('the JSON status has all facts and faults of a host as its schema describes them', () => {
   const world = afterPolls(worldWithNodes(3), 3);
-  const host: Required<Omit<HostFacts, 'cpuTicks' | 'areUnitsReadOnly'>> = {
+  const host: Required<
+    Omit<HostFacts, 'cpuTicks' | 'areUnitsReadOnly' | 'mountErrors' | 'absentMounts' | 'arrays'>
+  > = {
     atMs: world.nowMs,
     fileSystems: [
       { mounts: ['/'], sizeKib: 1000, freeKib: 0, freeInodes: 9 },

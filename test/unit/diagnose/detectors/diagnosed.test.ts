@@ -8,12 +8,7 @@ import { expect, test } from 'vitest';
 import { diagnosticsRows } from '../../../../src/diagnose/clues/diagnostics.ts';
 import { nextSteps } from '../../../../src/diagnose/next-steps.ts';
 import { causeText } from '../../../../src/diagnose/reasons/cause-text.ts';
-import type {
-  ConnectResult,
-  Diagnostics,
-  ListeningSocket,
-  UnitDiagnostics,
-} from '../../../../src/model/diagnostics.ts';
+import type { ConnectResult, ListeningSocket, UnitDiagnostics } from '../../../../src/model/diagnostics.ts';
 import type { ProbeFailureKind, UnitFacts } from '../../../../src/model/observation.ts';
 import { pattern, readLogStep, restartStep, TWO_LEADERS } from '../../../helpers/screen-text.ts';
 import { haproxyWithoutServer, shopTopology } from '../shop.ts';
@@ -56,14 +51,9 @@ const failChecksOf =
     instance === id ? failingProbe(atMs, kind) : undefined;
 
 /** Adds the diagnostics of one unit, by default of nginx on node02. */
-const withDiagnostics = (
-  world: World,
-  one: Partial<UnitDiagnostics>,
-  names: Diagnostics['names'] = [],
-  node = 'node02',
-): World => {
+const withDiagnostics = (world: World, one: Partial<UnitDiagnostics>, node = 'node02'): World => {
   const instances = [{ service: 'nginx', atMs: world.nowMs, invocation: 'a1', tries: [], ...one }];
-  return withObservations(world, [{ kind: 'diagnostics', node, response: { instances, names } }]);
+  return withObservations(world, [{ kind: 'diagnostics', node, response: { instances } }]);
 };
 
 /** Diagnostics with one listening socket, by default that of nginx on port 8080. */
@@ -180,13 +170,16 @@ test('reports a network partition for a node that reaches no peer, and proposes 
 });
 
 test('reports a DNS failure on a node only if another node resolves the same name', () => {
-  const world = withDiagnostics(pollAllNodes(healthyWorld, etcdHangs), { service: 'etcd' }, [
-    { node: 'node01', resolves: false },
-  ]);
+  const withLookup = (world: World, node: string, outcome: 'found' | 'missing'): World => {
+    const lookups = [{ name: 'node01', node: 'node01', outcome }];
+    const response = { atMs: world.nowMs, sinceMs: world.nowMs, lookups, servers: [] };
+    return withObservations(world, [{ kind: 'names', node, response }]);
+  };
+  const world = withLookup(pollAllNodes(healthyWorld, etcdHangs), 'node02', 'missing');
   expect(causesAndSteps(world)).toContain(restartStep('etcd', 'node02'));
-  expect(causesAndSteps(withDiagnostics(world, {}, [{ node: 'node01', resolves: true }], 'node03'))).toEqual([
-    'the name of node01 does not resolve there',
-    'check /etc/hosts and /etc/resolv.conf on node02',
+  expect(causesAndSteps(withLookup(world, 'node03', 'found'))).toEqual([
+    'node01 does not resolve',
+    'look for node01 in DNS, and in /etc/hosts on node02',
   ]);
 });
 

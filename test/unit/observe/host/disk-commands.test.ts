@@ -10,7 +10,8 @@ import {
   hangingAfter,
   planDisks,
 } from '../../../../src/observe/host/disk-commands.ts';
-import { mountsToQuery, timedOutDiskCommands } from '../../../../src/observe/host/host-command.ts';
+import { timedOutDiskCommands } from '../../../../src/observe/host/host-command.ts';
+import { mountsToQuery } from '../../../../src/observe/host/mount-table.ts';
 
 const node = { mounts: ['/', '/mnt'], folders: ['/mnt/a', '/var/b'], isBusybox: false };
 /** Labels each command with its path, or with 'disks' or 'folders' if it is a combined command. */
@@ -132,4 +133,15 @@ it('queries each data file system once, and skips paths with shell metacharacter
     '34 28 0:34 / /mnt/a;b rw - fuse.s3fs s3fs rw',
   ];
   expect(mountsToQuery(mounts)).toEqual(['/', '/mnt/s3', '/var/log']);
+});
+
+it('a mount that df does not list counts as hanging only after a second timeout', () => {
+  const situation = { ...node, folders: [], unlisted: ['/net/share'], processes: [], nowMs: 0 };
+  const first = planDisks({ ...situation, hanging: new Map() });
+  const timedOut = first.toRun.filter(({ part }) => part === 'access');
+  expect(timedOut.map(({ path }) => path)).toEqual([undefined]);
+  const second = planDisks({ ...situation, hanging: hangingAfter(new Map(), first, timedOut, 0) });
+  expect(second.toRun.filter(({ part }) => part === 'access').map(({ path }) => path)).toEqual([
+    '/net/share',
+  ]);
 });
