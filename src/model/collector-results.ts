@@ -36,6 +36,7 @@ export const REPLACES_PREVIOUS: { readonly [Name in ResultName]: (result: NodeRe
   diagnostics: always,
   followUps: always,
   certificateFiles: always,
+  names: always,
   maintenance: always,
   ownStops: always,
   failedAttempts: always,
