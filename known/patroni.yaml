@@ -68,7 +68,16 @@ blindSpots:
 titles:
   program: postgres
   primary: '^postgres: (?:\S+: )?walwriter$'
+  positions:
+    received: '^postgres: (?:\S+: )?walreceiver +streaming ([0-9A-F/]+)$'
+    replaying: '^postgres: (?:\S+: )?startup +recovering ([0-9A-F]{24})$'
+    sent: '^postgres: (?:\S+: )?walsender \S+ ([^\s(]+)\(\d+\) streaming ([0-9A-F/]+)$'
   faults:
+    - kind: replay-wait
+      has: '^postgres: (?:\S+: )?startup +recovering [0-9A-F]{24} waiting$'
+      message: the replay on the replica waits for a query
+      impact: Reads from the replica return old data.
+      remedy: end the long query on the replica, or lower max_standby_streaming_delay
     - kind: sync-wait
       has: '[)\]] [A-Za-z ]{3,40} waiting for [0-9A-F/]+$'
       message: commits wait for a synchronous standby
@@ -102,6 +111,36 @@ titles:
       message: 'a query ({match}) waits for a lock'
       impact: *hang
       remedy: *release
+    - kind: archive
+      has: '^postgres: (?:\S+: )?archiver +failed on [0-9A-F]{24}'
+      warning: true
+      message: &unarchived it cannot archive its WAL
+      impact: &noBackup No backup has the new writes, and the WAL fills the disk.
+      remedy: &repairArchive repair archive_command or its destination (PostgreSQL's log says why it fails)
+logLines:
+  excludes: '\b(?:STATEMENT|DETAIL|QUERY|CONTEXT|ERROR): |\b(?:statement|execute \S+): '
+  faults:
+    # The archiver tries three times, once a minute. A command that is missing or killed ends the archiver instead.
+    - kind: archive
+      has: 'archiving write-ahead log file "[\w.]+" failed too many times|FATAL: +(?:\w{5}: )?archive command failed'
+      # No line reports a success.
+      untilTitle: '^postgres: (?:\S+: )?archiver +last was '
+      lasts: 10m
+      warning: true
+      message: *unarchived
+      impact: *noBackup
+      remedy: *repairArchive
+  replica:
+    begins: entering standby mode
+    restores: starting (?:archive|point-in-time) recovery|recovery stopping (?:before|after|at)
+    follows: >-
+      started streaming WAL from primary|terminating walreceiver|replication terminated by primary server|could
+      not connect to the primary server
+    streams: started streaming WAL from primary at ([0-9A-F/]+)
+    upstream: 'could not connect to the primary server: connection to server at "(?:[^"]+" \()?([^")]+)'
+    promoted: selected new timeline ID
+    paused: recovery has paused|pausing at the end of recovery
+    delay: parameter "recovery_min_apply_delay" (?:changed to "([1-9])?|removed from)
 replication: async
 group: { check: role, field: $.patroni.scope }
 impact:

@@ -26,6 +26,23 @@ blindSpots:
 # Quorum queues and streams need a majority. With Khepri, the default of version 4.2, so does declaring any queue. No
 # health check says so.
 quorum: {}
+# The log shows the alarms also where the metrics do not answer.
+logLines:
+  faults:
+    - kind: memory-alarm
+      has: memory resource limit alarm set on node
+      until: memory resource limit alarm cleared (?:on node|across)
+      warning: true
+      message: it has raised its memory alarm
+      impact: &blocked Publishers are blocked.
+      remedy: drain the queues, or raise vm_memory_high_watermark
+    - kind: disk-alarm
+      has: disk resource limit alarm set on node
+      until: disk resource limit alarm cleared (?:on node|across)
+      warning: true
+      message: it has raised its disk alarm
+      impact: *blocked
+      remedy: free disk space, or lower disk_free_limit
 impact:
   - severity: lost
     text: Messages between programs get stuck

@@ -92,6 +92,25 @@ blindSpots:
   state: >-
     its role, and whether it accepts writes, are unknown, because its check cannot log in. Remedy: add "user
     plasmatop on nopass +ping +info" to its configuration; then run "plasmatop discover"
+# These lines need no login. The check reports the same faults only where they stop the writes.
+logLines:
+  faults:
+    - kind: save
+      has: Background saving (?:error|terminated by signal 9\b)|Can't save in background
+      until: DB saved on disk
+      # A failed save is repeated every 5 s, and the level warning hides the line of a success.
+      lasts: 5m
+      warning: true
+      message: it cannot save its data
+      impact: A restart would lose the new writes. By default, Redis also rejects writes.
+      remedy: let Redis write its files again (its log says why it cannot)
+    - kind: aof
+      has: Error writing to the AOF file
+      until: AOF write error looks solved
+      lasts: 5m
+      message: it cannot write its append-only file
+      impact: Writes fail.
+      remedy: let Redis write its files again, or free space on their disk
 replication: async
 impact:
   - severity: degraded

@@ -190,6 +190,9 @@ const titlesText = ({ titles }: KnownSoftware): string | undefined => {
   return `${roles}The service is unhealthy once the titles have shown for 10 seconds that ${either([...faults.values()])}.`;
 };
 
+const logLinesText = ({ logLines }: KnownSoftware): string | undefined =>
+  logLines?.faults && `Its log shows when ${either(logLines.faults.map(({ message }) => message))}.`;
+
 const votesText = ({ votes }: { readonly votes?: number | undefined }): string => {
   if (votes === undefined) return 'a majority must be healthy';
   return votes === 1 ? 'one healthy member is enough' : `${votes} members must be healthy`;
@@ -213,7 +216,8 @@ const replicationText = (software: KnownSoftware): string | undefined => {
   const hasPositions = checksOf(software).some((check) =>
     fieldsOf(check).some(({ role }) => role === 'position'),
   );
-  const lag = hasPositions ? 'The lag is measured.' : 'The lag cannot be measured.';
+  const lagInTitles = software.titles?.positions && 'The process titles show a lag of a WAL segment or more.';
+  const lag = hasPositions ? 'The lag is measured.' : (lagInTitles ?? 'The lag cannot be measured.');
   return `Treated as [asynchronous](topology.md#replicas)${except}. ${lag}`;
 };
 
@@ -275,6 +279,7 @@ const factsOf = (software: KnownSoftware): readonly (readonly [label: string, te
     'Tested with': software.system ? undefined : (tested?.join(', ') ?? 'not tested'),
     Checks: checks.length === 0 ? 'none' : bullets(checks, '  '),
     'Process titles': titlesText(software),
+    'Log lines': logLinesText(software),
     Backends: software.logsBackends
       ? 'Their state is [read from the journal](topology.md#the-backends-of-haproxy).'
       : undefined,

@@ -16,6 +16,7 @@ import { INSPECT_SCRIPT } from '../src/observe/containers/inspect.ts';
 import { hintCommands } from '../src/observe/files/finder.ts';
 import { ANY_DAYS, listCommand, NOW_COMMAND, RECENT_DAYS } from '../src/observe/files/listing.ts';
 import { READ_SCRIPT, readCommand } from '../src/observe/files/read-ranges.ts';
+import { KNOWN_LINES_SCRIPT } from '../src/observe/files/search-known-lines.ts';
 import { FOLLOW_UP_SCRIPT } from '../src/observe/follow-ups/script.ts';
 import { LIST_PROCESSES } from '../src/observe/host/activity.ts';
 import { CLOUD_INIT_COMMAND } from '../src/observe/host/cloud-init.ts';
@@ -29,6 +30,7 @@ import { LIMIT_PARTS } from '../src/observe/processes/limits.ts';
 import { pm2LogParts } from '../src/observe/processes/managed-programs.ts';
 import { ADDRESS_PARTS, FEW_CONNECTIONS_PARTS } from '../src/observe/processes/process-stats.ts';
 import { PROCESSES_COMMAND } from '../src/observe/processes/table.ts';
+import { REPLAY_SCRIPT } from '../src/observe/processes/title-positions.ts';
 import {
   CONFIGURATION_COMMAND_START,
   configurationCommand,
@@ -83,6 +85,8 @@ const configurationHashes = (): readonly string[] =>
 const SCRIPTS = {
   containers: INSPECT_SCRIPT,
   'logs of containers': LOGS_SCRIPT,
+  'known lines': KNOWN_LINES_SCRIPT,
+  'replay of a replica': REPLAY_SCRIPT,
   'follow-ups': FOLLOW_UP_SCRIPT,
   'summary of the journal': SUMMARY_SCRIPT,
 };

@@ -31,6 +31,7 @@ const createAnalyses = () => {
       addMeasurement(analysis, measurement, {
         focus: focusOn(cluster, node),
         snapshot: facts.units.get(node),
+        topology: cluster.topology,
       });
     },
     report: ({ facts }: AppState, node: NodeName, kind: AnalysedFact): void => {

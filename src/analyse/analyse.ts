@@ -10,6 +10,12 @@ import type { NodeResults } from '../model/observation.ts';
 import type { UnitName } from '../model/topology.ts';
 import type { AnalysisContext } from './context.ts';
 import { addConnection, addPossibleEchoes, type Echoes, newEchoes } from './echoes.ts';
+import {
+  addKnownLines,
+  analyseKnownLines,
+  type KnownLineHistory,
+  newKnownLineHistory,
+} from './known-lines.ts';
 import { analyseLimits, type LimitHistory } from './limits.ts';
 import { addLines, addSummary, type LineKinds, newLineKinds } from './line-kinds.ts';
 import {
@@ -34,6 +40,7 @@ export type NodeAnalysis = {
   logs: LogHistory;
   readonly lineKinds: LineKinds;
   readonly echoes: Echoes;
+  readonly knownLines: KnownLineHistory;
   readonly queues: QueueHistory;
   readonly waits: WaitHistory;
   readonly limits: LimitHistory;
@@ -45,6 +52,7 @@ export const newNodeAnalysis = (): NodeAnalysis => ({
   logs: newLogHistory(),
   lineKinds: newLineKinds(),
   echoes: newEchoes(),
+  knownLines: newKnownLineHistory(),
   queues: new Map(),
   waits: newWaitHistory(),
   limits: { hits: new Map() },
@@ -88,6 +96,8 @@ const addToHistory = (
       return {};
     case 'logs-read':
       return { logErrors: analyseLogErrors(analysis, measurement, context) };
+    case 'known-lines':
+      return {};
     case 'log-excerpts':
       return { logSamples: analyseExcerpts(measurement) };
     case 'queues':
@@ -107,6 +117,11 @@ export const addMeasurement = (
   measurement: Measurement,
   context: AnalysisContext,
 ): AnalysisResults => {
-  analysis.results = { ...analysis.results, ...addToHistory(analysis, measurement, context) };
+  addKnownLines(analysis.knownLines, measurement, context);
+  const results = addToHistory(analysis, measurement, context);
+  const known =
+    measurement.kind === 'logs-read' && analyseKnownLines(analysis.knownLines, measurement, context);
+  const logErrors = results.logErrors && { ...results.logErrors, ...known };
+  analysis.results = { ...analysis.results, ...results, ...(logErrors && { logErrors }) };
   return analysis.results;
 };

@@ -186,6 +186,8 @@ export type ServiceState = {
    */
   readonly lastLeader?: NodeName;
   readonly primaries?: Primaries;
+  /** Set while the only primary among its replicas is degraded or, with `isLost`, serves no clients. */
+  readonly failingPrimary?: { readonly node: NodeName; readonly isLost: boolean };
   /** The nodes of each cluster, the largest first; set only if the members report different cluster ids. */
   readonly clusters?: readonly (readonly NodeName[])[];
   /** For each node, the boot in which the service last ran there. Set only for a discovered service. */

@@ -35,6 +35,7 @@ export type FindingKind =
   | 'group-check'
   | 'host-problem'
   | 'internal-fault'
+  | 'internal-warning'
   | 'late'
   | 'local-fault'
   | 'log-errors'

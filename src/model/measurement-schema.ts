@@ -137,6 +137,8 @@ export const measurementSchema = z.discriminatedUnion('kind', [
     pastFromMs: number.optional(),
     units: strings.optional(),
   }),
+  // The result of a search for the lines that `known/` names, oldest first in each log.
+  ofKind('known-lines', { lines }),
   // A check has connected to a port of the unit, and has sent nothing.
   ofKind('port-check', { unit: z.string(), atMs: number }),
   // The logs have been read up to `atMs`. The node's wall clock is `skewMs` ahead of ours.

@@ -17,6 +17,7 @@ import { followUpsSchema } from './follow-up-schema.ts';
 import { hostSchema } from './host.ts';
 import { peerCountSchema, unitInspectionSchema } from './inspection-schema.ts';
 import type { NodeName } from './inventory.ts';
+import { knownLinesSchema } from './known-lines.ts';
 import { logErrorsSchema, logLineSchema, logSampleSchema } from './log.ts';
 import { maintenanceSchema } from './maintenance-schema.ts';
 import { manifestSchema } from './manifest.ts';
@@ -384,7 +385,7 @@ export const nodeResultsSchema = z.object({
     series: mapOf(z.string(), restartSeriesSchema),
   }),
   logSamples: z.array(logSampleSchema),
-  logErrors: logErrorsSchema,
+  logErrors: logErrorsSchema.extend({ known: z.array(knownLinesSchema).optional() }),
   traffic: trafficSchema,
   queues: queuesSchema,
   waits: waitsSchema,

@@ -9,6 +9,7 @@ import { bootstrapBlock } from './bootstrap.ts';
 import type { SettingSchemas } from './checks/check-kind.ts';
 import { type AnyCheck, CHECK_KINDS } from './checks/kinds.ts';
 import { configTestBlock } from './config-test.ts';
+import { lineRulesBlock } from './known-lines.ts';
 import type { Shape } from './schema.ts';
 import * as blocks from './topology-blocks.ts';
 import { titleRulesBlock } from './unit-internals.ts';
@@ -115,6 +116,8 @@ const serviceSchema = z.object({
   groupChecks: z.array(checkSchema).optional(),
   /** The rules for the service's process titles, from `known/`. */
   titles: titleRulesBlock(VALUES, text).optional(),
+  /** The rules for the lines of the service's log, from `known/`. Their durations are in ms. */
+  logLines: lineRulesBlock(VALUES, text, number).optional(),
   /** The service logs the state of its backends as HAProxy does, according to `known/`. */
   logsBackends: z.boolean().optional(),
   /** The syntax of the configuration of a web server or load balancer, from `known/`. */

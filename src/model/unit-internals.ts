@@ -8,7 +8,7 @@ import type { TextSchema, ValueSchemas } from './topology-blocks.ts';
 
 const roleSchema = z.enum(['leader', 'follower', 'candidate']);
 
-const faultKeys = (text: TextSchema) => ({
+export const faultKeys = (text: TextSchema) => ({
   /** One word that names the fault in a table cell and in `status --json`: "lock-wait". */
   kind: text,
   /** The fault in plain words. In a rule, `{match}`, `{other}` and `{pid}` are replaced: see `titleRulesBlock`. */
@@ -18,6 +18,8 @@ const faultKeys = (text: TextSchema) => ({
   remedy: text,
   /** If another member of the group fails, that member is the cause. */
   causedByPeer: z.boolean().exactOptional(),
+  /** The program still serves its clients, so the fault is a warning, and explains no other failure. */
+  warning: z.boolean().exactOptional(),
 });
 
 /**
@@ -38,6 +40,11 @@ export const titleRulesBlock = ({ text, shortName, block }: ValueSchemas, patter
      * archived, and that of `awaited` is the one for which a replica waits, both as hexadecimal numbers.
      */
     archive: block({ written: pattern, awaited: pattern }).exactOptional(),
+    /**
+     * For streaming replicas. The first group of `received` is a position in the WAL, and that of `replaying` the name
+     * of a segment. The groups of `sent` are the host of a replica, and the position that was sent to it.
+     */
+    positions: block({ received: pattern, replaying: pattern, sent: pattern }).exactOptional(),
     /**
      * The first rule that holds for several seconds gives the fault. One process must match `has` all that time,
      * another one must match `with`, and none may match `excludes`. In `message`, `{match}` stands for the first group
@@ -60,10 +67,34 @@ export const titleRulesBlock = ({ text, shortName, block }: ValueSchemas, patter
   });
 export type TitleRules = Shape<ReturnType<typeof titleRulesBlock>>;
 
-/** `sinceMs` is when the fault began, by our clock, ms. */
-const faultSchema = z.object({ ...faultKeys(z.string()), sinceMs: z.number().optional() });
+/** `sinceMs` is when the fault began, by our clock, ms. `log` is the line that shows it, if a line does. */
+export const faultSchema = z.object({
+  ...faultKeys(z.string()),
+  sinceMs: z.number().optional(),
+  log: z.string().optional(),
+});
 /** A fault inside a unit that runs. */
 export type InternalFault = Shape<typeof faultSchema>;
+
+const replaySchema = z.object({ received: z.number(), segment: z.string() });
+
+const positionsSchema = z.object({
+  /** When the titles were read, by our clock, ms. */
+  atMs: z.number(),
+  replay: replaySchema
+    .extend({
+      /** The size of a segment, once the readings have shown it. */
+      segmentBytes: z.number().optional(),
+      /** The oldest reading whose received WAL may not have been replayed yet. */
+      backlog: replaySchema.extend({ atMs: z.number() }).optional(),
+    })
+    .optional(),
+  /** Read during a backlog: the kernel's letter for the state of the replaying process, and whether a file delays it. */
+  process: z.object({ state: z.string(), hasDelaySetting: z.boolean() }).optional(),
+  sent: z.array(z.object({ host: z.string(), position: z.number() })).optional(),
+});
+/** The positions in the WAL that the rule `positions` has found, in bytes. */
+export type TitlePositions = Shape<typeof positionsSchema>;
 
 export const titleReadingSchema = z.object({
   unit: z.string(),
@@ -76,6 +107,9 @@ export const titleReadingSchema = z.object({
   /** The segments that the rule `archive` has found. */
   writtenSegment: z.string().optional(),
   awaitedSegment: z.string().optional(),
+  positions: positionsSchema.optional(),
+  /** The kinds of the logged faults whose `untilTitle` matches. */
+  endedFaults: z.array(z.string()).optional(),
 });
 /** The role and the fault that the rules have found in the process titles of one unit. */
 export type TitleReading = Shape<typeof titleReadingSchema>;

@@ -33,6 +33,7 @@ import { listNodes, nodesPhrase } from '../../model/text/name-lists.ts';
 import { plural } from '../../model/text/phrases.ts';
 import type { TimeZone } from '../../model/text/time-zone.ts';
 import { isFolded, isPortOnly, serviceByName } from '../../model/topology/graph.ts';
+import { primaryNodesOf } from '../../state/roles.ts';
 import { shownHealthIn } from '../../state/shown-health.ts';
 import { newsRows, plainCells } from '../../views/news-text.ts';
 import { exitCode } from '../command.ts';
@@ -208,9 +209,11 @@ const serviceTable = (cluster: Cluster): readonly string[] => {
   for (const service of services.values()) {
     if (service.verdict === 'ok' && foldedServices.has(service.name)) continue;
     foldedServices.delete(service.name);
+    const primaryNodes = primaryNodesOf(topology, service, instancesOf(cluster, service.name));
     const cells = nodes.map((node) => {
       const instance = instances.get(`${service.name}@${node.name}`);
-      return isStandby(instance) ? (instance?.label ?? '') : (instance?.verdict ?? '-');
+      const state = isStandby(instance) ? (instance?.label ?? '') : (instance?.verdict ?? '-');
+      return primaryNodes.includes(node.name) ? `${state} (primary)` : state;
     });
     const caveat =
       service.verdict === 'ok' &&

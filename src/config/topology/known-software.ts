@@ -11,6 +11,7 @@ import { bootstrapBlock } from '../../model/bootstrap.ts';
 import { formatProblems, type Problem } from '../../model/config-problem.ts';
 import { configTestBlock } from '../../model/config-test.ts';
 import { isContainer } from '../../model/containers.ts';
+import { type LineRules, lineRulesBlock } from '../../model/known-lines.ts';
 import type { Service } from '../../model/topology.ts';
 import { impactBlock, inspectionsBlock, quorumBlock } from '../../model/topology-blocks.ts';
 import { titleRulesBlock } from '../../model/unit-internals.ts';
@@ -79,6 +80,8 @@ const knownSchema = strict({
   limitations: lineSchema.exactOptional(),
   /** What the titles of its processes say about its role and its faults. They apply to the units named in `units`. */
   titles: titleRulesBlock(VALUE_SCHEMAS, SETTING_SCHEMAS.regularExpression).exactOptional(),
+  /** The lines of its log that mean a fault, at any level and however long the log has had them. */
+  logLines: lineRulesBlock(VALUE_SCHEMAS, SETTING_SCHEMAS.regularExpression, durationSchema).exactOptional(),
   /** The test of its configuration files. With false, an operator's file turns off the shipped one. */
   configTest: z
     .union([z.literal(false), configTestBlock(VALUE_SCHEMAS, SETTING_SCHEMAS.regularExpression)])
@@ -154,6 +157,15 @@ export type KnownSoftware = KnownFile & {
   readonly isUntested?: true;
 };
 
+type WrittenLineRules = NonNullable<KnownFile['logLines']>;
+
+/** The file's faults replace those of the same kind, and an empty list removes them all. */
+const mergeLineRules = (file: WrittenLineRules, base: WrittenLineRules): WrittenLineRules => {
+  const inherited = file.faults?.length === 0 ? [] : (base.faults ?? []);
+  const kept = inherited.filter(({ kind }) => !file.faults?.some((one) => one.kind === kind));
+  return { ...base, ...file, faults: [...kept, ...(file.faults ?? [])] };
+};
+
 /** Merges a file over `base`. The file's checks replace those with the same id, and an empty list removes them all. */
 const mergeDescription = (file: KnownFile, base?: KnownSoftware): KnownSoftware => {
   const { checks: fileChecks } = file;
@@ -171,6 +183,7 @@ const mergeDescription = (file: KnownFile, base?: KnownSoftware): KnownSoftware 
       examples: base.examples.filter((id) => !fileChecks?.some((one) => one.id === id)),
     }),
     ...file,
+    ...(base?.logLines && file.logLines && { logLines: mergeLineRules(file.logLines, base.logLines) }),
     checks,
     commands,
     ...((fileChecks ?? base) === undefined && { hasNoChecks: true }),
@@ -302,12 +315,22 @@ export const knownSoftware = (unit: string, program = ''): KnownSoftware | undef
   return base ? mergedVariants.get(match)?.get(base) : match;
 };
 
-/** The fields that a service inherits from its software, and that its actions and inspections need. */
+/** Converts the durations of the rules, which a description holds as they were written. */
+const loadedLineRules = ({ faults = [], ...rules }: WrittenLineRules): LineRules => ({
+  ...rules,
+  faults: faults.map(({ lasts, ...fault }) => ({
+    ...fault,
+    ...(lasts !== undefined && { lasts: durationSchema.parse(lasts) }),
+  })),
+});
+
+/** The fields that a service inherits from its software, for its logs, actions and inspections. */
 export const inheritedTraitsOf = (software: KnownSoftware | undefined): Partial<Service> => ({
   ...(software?.interchangeable && { interchangeable: true }),
   ...(software?.onlyScratchFiles && { onlyScratchFiles: true }),
   ...(software?.configuration && { proxySyntax: software.configuration }),
   ...(software?.replication === 'async' && { supportsReplicas: true }),
+  ...(software?.logLines && { logLines: loadedLineRules(software.logLines) }),
   ...(software?.configTest && { configTest: software.configTest }),
   ...(software?.beforeStop && { beforeStop: { fields: [], ...software.beforeStop } }),
   ...(software?.inspections && { inspections: software.inspections }),

@@ -26,6 +26,8 @@ import type { Detection, Detector, Template } from './detector.ts';
 
 type LossDescription = Omit<Detection, 'subjects'>;
 
+const REPLICAS_ONLY = 'All writes fail. The replicas serve only reads.';
+
 const quorumLost = (
   title: string,
   members: readonly InstanceState[],
@@ -95,7 +97,8 @@ const noMemberServes = (
   if (refusingMembers.length > 0) {
     const faultyMembers = refusingMembers.filter((member) => !isCausedByPeer(member));
     const { reason, nodes } = mainReasonOf(faultyMembers.length > 0 ? faultyMembers : refusingMembers);
-    return { summary: failsOn(nodes, soleCheckReason(reason)) };
+    const writes = service.failingPrimary && { impact: REPLICAS_ONLY, overridesMatrix: true };
+    return { summary: failsOn(nodes, soleCheckReason(reason)), ...writes };
   }
   const failingFront = members.every(isRefusing) ? undefined : frontFailingEverywhere(members);
   if (failingFront !== undefined) {
@@ -119,8 +122,6 @@ const noMemberServes = (
     },
   };
 };
-
-const REPLICAS_ONLY = 'All writes fail. The replicas serve only reads.';
 
 /** Describes a group of which only standbys serve; undefined for any other. */
 const primaryLost = (

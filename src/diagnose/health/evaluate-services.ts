@@ -25,6 +25,7 @@ import { isNotServing } from './check-verdict.ts';
 import { withBootGrace } from './cluster-boot.ts';
 import type { EvaluatedInstance } from './evaluate-instance.ts';
 import type { EvaluationInput, NodeContext } from './evaluation-input.ts';
+import { failingPrimaryOf, withFailingPrimary } from './failing-primary.ts';
 import { frontFailingEverywhere } from './front-checks.ts';
 import { clustersAmong } from './group-reports.ts';
 import { lastRunsOf } from './last-runs.ts';
@@ -145,7 +146,7 @@ const evaluateServiceAndMembers = (
   const placed = placedOf(input, service, standalone);
   const withRoles =
     placed === undefined
-      ? withReplicaStates(service, standalone, facts, previous)
+      ? withReplicaStates(input, service, standalone)
       : withPlacement(facts, placed, standalone);
   const beforeDependencies = withRetired(input, service, placed, withRoles, instances);
   const voters = beforeDependencies.filter((member) => !isStandby(member));
@@ -172,15 +173,22 @@ const evaluateServiceAndMembers = (
   const activeMembers = voters.length === 0 ? members : members.filter((member) => !isStandby(member));
   const combined = evaluateService(activeMembers, quorum, hasBootGrace(options), { primaries, clusters });
   const { blockedBy, partlyBlockedBy } = combined;
-  const { verdict: uncappedVerdict, reason } = withFailingFront(combined, activeMembers);
+  const lastLeader = replicatesAsynchronously(service)
+    ? (newestLeader(beforeDependencies)?.node ?? previousState?.lastLeader)
+    : undefined;
+  // In a group with elections, the quorum reports a leader that is gone.
+  const failingPrimary = replicatesAsynchronously(service)
+    ? failingPrimaryOf(activeMembers, quorum ? undefined : lastLeader, input)
+    : undefined;
+  const { verdict: uncappedVerdict, reason } = withFailingFront(
+    withFailingPrimary(combined, failingPrimary),
+    activeMembers,
+  );
   const showsPlacement =
     uncappedVerdict === 'ok' && placed && (placed.manager || activeMembers.length < members.length);
   const verdict = uncappedVerdict === 'down' && isDispensable(input, service) ? 'degraded' : uncappedVerdict;
 
   const missingDependency = unavailableDependencyOf(dependencyOrder, verdict, serviceOf);
-  const lastLeader = replicatesAsynchronously(service)
-    ? (newestLeader(beforeDependencies)?.node ?? previousState?.lastLeader)
-    : undefined;
   const state = {
     name: service.name,
     verdict,
@@ -192,6 +200,7 @@ const evaluateServiceAndMembers = (
     quorum,
     ...(lastLeader !== undefined && { lastLeader }),
     primaries,
+    ...(failingPrimary && { failingPrimary }),
     ...(clusters && { clusters }),
     lastRuns: lastRunsOf(input, service, standalone, placed),
     ...(placed && { placed }),

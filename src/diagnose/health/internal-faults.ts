@@ -1,6 +1,6 @@
 /**
  * Evaluates an instance (one service on one node) by what happens inside its running unit: a fault that its process
- * titles show, or a program or container of the unit that does not work. Its checks may pass all the same. Pure.
+ * titles or its log show, or a program or container of the unit that does not work. Its checks may pass all the same. Pure.
  */
 
 import type { ClusterFacts } from '../../model/cluster.ts';
@@ -11,6 +11,7 @@ import type { InternalFault, Program, TitleReading } from '../../model/unit-inte
 import { isUp } from '../../model/unit-state.ts';
 import { containerFault, projectFault } from './containers.ts';
 import type { Assessor, InstanceInput } from './evaluation-input.ts';
+import { loggedFaultsOn } from './inner-readings.ts';
 
 const PROBLEM_TEXTS: Readonly<Partial<Record<Program['state'], string>>> = {
   failed: 'has failed and is not restarted',
@@ -66,9 +67,11 @@ const keepsUpWithArchive = ({ awaitedSegment }: TitleReading, { titles }: Cluste
 
 /** The replication roles and faults inside a node's units. A program's fault applies to any run of its unit. */
 export const innerReadingsOn = (facts: ClusterFacts, node: NodeName): readonly TitleReading[] => [
-  ...(facts.titles.get(node) ?? []).map((reading) =>
-    keepsUpWithArchive(reading, facts) ? pick(reading, 'unit', 'invocation', 'role') : reading,
-  ),
+  ...(facts.titles.get(node) ?? []).map((reading) => ({
+    ...pick(reading, 'unit', 'invocation', 'role'),
+    ...(!keepsUpWithArchive(reading, facts) && pick(reading, 'fault')),
+  })),
+  ...loggedFaultsOn(facts, node),
   ...[...Map.groupBy(facts.programs.get(node) ?? [], ({ unit }) => unit)].flatMap(([unit, programs]) => {
     const fault = programsFault(programs);
     return unit && fault ? { unit, fault } : [];
@@ -86,7 +89,7 @@ export const innerReadingOf = (
     (reading) => reading.unit === unit.unit && (reading.invocation ?? unit.invocation) === unit.invocation,
   );
   const fault =
-    unitReadings.find((reading) => reading.fault)?.fault ??
+    unitReadings.find((reading) => reading.fault && !reading.fault.warning)?.fault ??
     (service.composeProject && snapshot
       ? projectFault(service.composeProject, snapshot)
       : containerFault(unit));

@@ -42,8 +42,9 @@ const chainEnds = (
       return isCutOff && wasPrimaryWatched && input.topology.unreadNodes === undefined ? 'lost' : 'open';
     }
     if (upstream.member === undefined) return 'open';
-    // A primary that still feeds its replica is hidden only from this host.
-    if (isNotServing(upstream.member)) return isCutOff ? 'lost' : 'open';
+    // A primary that still feeds its replica is hidden only from this host, unless its own node says that it hangs.
+    const isHalted = upstream.member.conditions.process?.verdict === 'down';
+    if (isNotServing(upstream.member)) return isCutOff || isHalted ? 'lost' : 'open';
     return endOf(upstream.member, visited.add(replica));
   };
   return members.filter((member) => !isNotServing(member)).map((member) => endOf(member, new Set()));

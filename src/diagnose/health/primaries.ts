@@ -1,7 +1,9 @@
 /**
  * Finds several primaries in one replication group that has no quorum, as after a manual failover. Independent
  * databases and shards have several primaries too, so there must be evidence that the members belong together: one was
- * seen as a replica of the other, or they report the same replication id. `group` lists the nodes that are known to
+ * seen as a replica of the other, its log says that it was, or they report the same replication id.
+ *
+ * `group` lists the nodes that are known to
  * hold the same data, and rivals are several primaries among such nodes. A member's `memberRole` is `leader` for a
  * primary, and `follower` for a replica. Pure.
  */
@@ -17,6 +19,7 @@ import type { EvaluationInput } from './evaluation-input.ts';
 import { reportedValues } from './group-reports.ts';
 import { FAILOVER_MS, missingPrimaryOf } from './missing-primary.ts';
 import { hasBootGrace } from './power.ts';
+import { rivalsByPromotion } from './promotions.ts';
 
 /** Without automatic failover, two primaries can only seem to overlap because they are polled in turn, ms. */
 const POLL_OVERLAP_MS = 5000;
@@ -30,19 +33,22 @@ const replicationIdsOf = (member: EvaluatedInstance, facts: ClusterFacts): reado
 
 /** The primaries that belong to the same group; empty if each has a group of its own. */
 const rivalsAmong = (
-  primaries: readonly EvaluatedInstance[],
+  members: readonly EvaluatedInstance[],
   group: readonly NodeName[],
-  facts: ClusterFacts,
+  input: EvaluationInput,
 ): readonly EvaluatedInstance[] => {
+  const primaries = members.filter(({ memberRole }) => memberRole === 'leader');
+  if (primaries.length < 2) return [];
   const byId = Map.groupBy(
     primaries.flatMap((member) =>
-      [...new Set(replicationIdsOf(member, facts))].map((id) => ({ id, member })),
+      [...new Set(replicationIdsOf(member, input.facts))].map((id) => ({ id, member })),
     ),
     ({ id }) => id,
   );
   const candidates = [
     primaries.filter(({ node }) => group.includes(node)),
     ...[...byId.values()].map((entries) => entries.map(({ member }) => member)),
+    rivalsByPromotion(members, input),
   ];
   return candidates.find(({ length }) => length > 1) ?? [];
 };
@@ -86,7 +92,7 @@ export const evaluatePrimaries = (
   members: readonly EvaluatedInstance[],
 ): Primaries | undefined => {
   if (service.quorum !== undefined || !replicatesAsynchronously(service)) return undefined;
-  const { topology, facts, options, nowMs, previous } = input;
+  const { topology, options, nowMs, previous } = input;
   const previousPrimaries = previous?.services.get(service.name)?.primaries;
   const group =
     (previousPrimaries ?? options.history?.find(({ name }) => name === service.name))?.group ?? [];
@@ -98,7 +104,7 @@ export const evaluatePrimaries = (
   // A command that polls only once cannot wait, and reports what it sees.
   const hasLasted = (ms: number): boolean => !hasBootGrace(options) || nowMs - sinceMs >= ms;
 
-  const rivals = rivalsAmong(primaries, group, facts);
+  const rivals = rivalsAmong(members, group, input);
   const graceMs = rivals.every(({ fixedRole }) => fixedRole) ? POLL_OVERLAP_MS : FAILOVER_MS;
   const isSplit = rivals.length > 0 && (previousPrimaries?.isSplit === true || hasLasted(graceMs));
   // While one of two groups changes its primary, its replicas seem to follow the primary of the other group.

@@ -1,6 +1,6 @@
 /**
  * Decides whether the replicas of a database keep up with their leader. Each member's health check reports a position
- * in the replication log. The members are polled at different moments, so a replica is compared with a position that
+ * in the replication log, or its process titles do (`title-progress.ts`). The members are polled at different moments, so a replica is compared with a position that
  * the leader reported earlier, and its lag is the time that it takes to get there. Pure.
  *
  * The status of a replica is one of:
@@ -18,6 +18,9 @@ import { note } from '../../model/reason.ts';
 import { hasFieldWithRole } from '../../model/topology/replication.ts';
 import type { Service } from '../../model/topology.ts';
 import type { EvaluatedInstance } from './evaluate-instance.ts';
+import type { EvaluationInput } from './evaluation-input.ts';
+import { declinesTakeover } from './group-reports.ts';
+import { lagFault, type TitleProgress, titleProgressOf } from './title-progress.ts';
 import { withCondition } from './with-condition.ts';
 
 /** With this lag or more, a replica no longer counts as `current`, ms. */
@@ -26,6 +29,10 @@ const CURRENT_MS = 3000;
  * A replica with this lag is `behind`, ms. After a failover, Patroni's replicas may need 15 s to follow the new leader.
  */
 const BEHIND_MS = 20_000;
+/** A replay that moves may lag by this much, as it does after a burst of writes, ms. */
+const BURST_MS = 60_000;
+/** The first reading of the titles watches a backlog for this long, ms. */
+const FIRST_READING_MS = 10_000;
 
 /** A member's newest answer. `replicas` is the number of replicas connected to it; undefined if it is not reported. */
 type Progress = { readonly position: number; readonly atMs: number; readonly replicas: number | undefined };
@@ -108,6 +115,53 @@ const evaluateReplica = (
   return { status: isStillOnTime ? statusIfOnTime : statusWithoutEvidence(previousState), owes: goal };
 };
 
+/** Whether a replay that is short of its goal stands still, or is too slow without catching up. */
+const losesGround = ({ position, target, atMs }: TitleProgress, goal: Goal, isNew: boolean): boolean => {
+  if (position === goal.from) return true;
+  if (target - position < goal.position - goal.from) return false;
+  // A command that polls briefly cannot wait, so the lag follows from the pace so far.
+  const share = isNew ? (position - goal.from) / (goal.position - goal.from) : 1;
+  return (atMs - goal.atMs) / share >= BURST_MS;
+};
+
+/** Evaluates a replica by its process titles, which are too coarse to prove that it is `current`. */
+const evaluateByTitles = (progress: TitleProgress, previousState: ReplicaState | undefined): ReplicaState => {
+  const { position, target, atMs, backlog } = progress;
+  const { status: previousStatus = 'new', owes: goal = backlog } = previousState ?? {};
+  const state = evaluateReplica(
+    { position, atMs, replicas: undefined },
+    { position: target, atMs, replicas: undefined },
+    true,
+    { status: previousStatus, owes: goal },
+  );
+  if (state.status === 'current') return { ...state, status: 'unproved' };
+  if (goal === undefined || state.owes !== goal || previousStatus === 'behind') return state;
+  const isNew = previousStatus === 'new' && backlog !== undefined;
+  const lagMs = atMs - goal.atMs;
+  const isOverdue = state.status === 'behind' || (isNew && lagMs >= FIRST_READING_MS);
+  if (isOverdue && losesGround(progress, goal, isNew)) return { status: 'behind', owes: goal };
+  // A replica that catches up starts anew, so that a later standstill shows.
+  const owes = lagMs >= BURST_MS ? { position: target, atMs, from: position } : goal;
+  return { status: statusWithoutEvidence(previousState), owes };
+};
+
+const withTitleProgress = (
+  member: EvaluatedInstance,
+  progress: TitleProgress,
+  previous: Memory | undefined,
+): EvaluatedInstance => {
+  const previousState = previous?.instances.get(member.id)?.replica;
+  const { status, owes } = evaluateByTitles(progress, previousState);
+  const evaluated = { ...member, replica: { ...member.replica, status, owes } };
+  if (status === 'behind')
+    return withCondition(evaluated, 'replication', {
+      verdict: 'degraded',
+      reason: { kind: 'internal-fault', fault: lagFault(progress, owes) },
+    });
+  const reason = note('replays with a deliberate delay');
+  return withCondition(evaluated, 'replication', progress.isDelayed ? { verdict: 'ok', reason } : undefined);
+};
+
 /** What each replica of a service is compared with. */
 type ReplicationGroup = {
   readonly leader: EvaluatedInstance | undefined;
@@ -155,17 +209,15 @@ const withReplicaState = (
 };
 
 /**
- * Adds the `replica` state to each member of one service. A replica that is behind becomes degraded and loses its role,
+ * Adds the `replica` state from the checks to each member of one service. A replica that is behind becomes degraded and loses its role,
  * and thereby its vote. `missed` names the leader whose writes a member may lack. `hasDiverged` marks a former leader
  * whose successor lacked some of its writes, until it follows a leader again.
  */
-export const withReplicaStates = (
-  service: Service,
+const withReportedStates = (
   members: readonly EvaluatedInstance[],
   facts: ClusterFacts,
   previous: Memory | undefined,
 ): readonly EvaluatedInstance[] => {
-  if (!hasFieldWithRole(service, 'position')) return members;
   const [leader, secondLeader] = members.filter(({ memberRole }) => memberRole === 'leader');
   const leaderProgress = leader && secondLeader === undefined ? progressOf(leader, facts) : undefined;
   const followers = members.filter(({ memberRole }) => memberRole === 'follower');
@@ -175,5 +227,26 @@ export const withReplicaStates = (
   return members.map((member): EvaluatedInstance => {
     if (member === leader) return { ...member, replica: { status: 'unproved' } };
     return withReplicaState(member, replicaStateOf(member, group, facts, previous), leader);
+  });
+};
+
+/** Adds the `replica` state to the members of a service whose checks or process titles report positions. */
+export const withReplicaStates = (
+  input: EvaluationInput,
+  service: Service,
+  members: readonly EvaluatedInstance[],
+): readonly EvaluatedInstance[] => {
+  const { facts, previous } = input;
+  const hasReports = hasFieldWithRole(service, 'position');
+  const reported = hasReports ? withReportedStates(members, facts, previous) : members;
+  if (service.titles?.positions === undefined) return reported;
+  return reported.map((member) => {
+    const progress = titleProgressOf(member, members, input);
+    if (progress === undefined) return member;
+    // A reported position is what has been received, so the titles add only a replay that lags. A member that is not
+    // meant to take over may be delayed on purpose, by a setting that its manager keeps.
+    const hasBacklog = progress.atMs - (progress.backlog?.atMs ?? Infinity) >= FIRST_READING_MS;
+    const usesTitles = !hasReports || (hasBacklog && !declinesTakeover(member, facts));
+    return usesTitles ? withTitleProgress(member, progress, hasReports ? undefined : previous) : member;
   });
 };

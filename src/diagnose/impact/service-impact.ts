@@ -218,6 +218,9 @@ const impactStatusOf = (
   const byInstances = instancesImpact(members);
   if (state.primaries?.isSplit || separatedNodesOf(state).length > 0)
     return { kind: 'at-risk', text: reasonText(state.reason), risk: { kind: 'split' } };
+  // Healthy replicas do not do the work of their primary.
+  if (state.failingPrimary && state.verdict === 'degraded' && byInstances.kind !== 'failing')
+    return { kind: 'failing', text: reasonText(state.reason) };
   if (quorum === undefined) return byInstances;
   const byQuorum = quorumImpact(members.filter(isVoter), quorum) ?? WORKS;
   // With a quorum, the votes measure the redundancy, so `at-risk` by instances is ignored. A worse result still counts.

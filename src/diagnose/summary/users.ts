@@ -53,24 +53,40 @@ const quorumHoldsText = ({ votes, expected, needed }: QuorumState): string =>
     ? `Quorum holds, ${votes} of ${expected}: one more failure loses it.`
     : `Quorum holds, ${votes} of ${expected}, ${needed} needed.`;
 
-const isFailingPrimary = (member: InstanceState): boolean =>
-  member.fixedRole === 'primary' && !serves(member);
+const isFailingPrimary = ({ fixedRole, memberRole, conditions }: InstanceState): boolean =>
+  (fixedRole === 'primary' || memberRole === 'leader') && !serves({ conditions });
+
+/** Says what a failing primary means for writes; undefined for any other service. */
+const writesText = (service: ServiceState | undefined, cluster: ClusterHealth): string | undefined => {
+  if (service === undefined) return undefined;
+  const { name, failingPrimary, lastLeader } = service;
+  const members = membersOf(cluster, name);
+  if (failingPrimary?.isLost)
+    return `Writes to ${serviceTitle(cluster.topology, name)} fail: its primary on ${failingPrimary.node} does not serve.`;
+  // The replicas come and go while they look for their primary, and could not stand in for it anyway.
+  const hasReplicas = members.some(({ fixedRole }) => fixedRole)
+    ? members.length > 1
+    : lastLeader !== undefined && members.some(({ memberRole }) => memberRole === 'follower');
+  return failingPrimary || (hasReplicas && members.some(isFailingPrimary))
+    ? 'The primary is affected, so writes may fail or hang.'
+    : undefined;
+};
 
 /** Says how one service still works: its quorum holds, other instances work, or it still answers. */
-const serviceCapacityText = ({ name, quorum }: ServiceState, cluster: ClusterHealth): string => {
+const serviceCapacityText = (service: ServiceState, cluster: ClusterHealth): string => {
+  const { name, quorum } = service;
   const members = membersOf(cluster, name);
   const affectedMember = members.find(isCausedByPeer);
   if (affectedMember !== undefined && members.some((one) => one.verdict !== 'ok' && !isCausedByPeer(one)))
     return `${asSentence(shortText(soleCheckReason(affectedMember.reason)))}.`;
+  const writes = writesText(service, cluster);
+  if (writes !== undefined) return writes;
   if (quorum?.status === 'held' && quorum.votes < quorum.expected) return quorumHoldsText(quorum);
   if (quorum?.status === 'unknown') return 'The state of the other members is not known yet.';
   if (quorum?.status === 'forming')
     return `No quorum yet, ${quorum.votes} of ${quorum.expected}, ${quorum.needed} needed.`;
   if (quorum?.faults.some(({ kind }) => kind === 'no-leader'))
     return 'It has no leader, so it accepts no changes.';
-  // The replicas come and go while they look for their primary, and could not stand in for it anyway.
-  if (members.length > 1 && members.some(isFailingPrimary))
-    return 'The primary is affected, so writes may fail or hang.';
   if (members.every(({ reason, checks }) => reason?.kind === 'units' && checks.length === 0))
     return 'Its other units are running.';
   if (!members.some(serves))
@@ -118,6 +134,10 @@ const clusterCapacityText = (cluster: ClusterHealth): string => {
     verdict === 'unknown' && !isNodeUnreachable(cluster, node);
   if ([...cluster.instances.values()].some(isNotYetKnown))
     return 'The state of the other nodes is not known yet.';
+  const [writes] = services.flatMap(
+    (service) => (service.failingPrimary && writesText(service, cluster)) ?? [],
+  );
+  if (writes !== undefined) return writes;
   const [weakest, ...otherServices] = weakenedServices(cluster);
   if (weakest === undefined) return NOT_KNOWN;
   const moreText =

@@ -39,6 +39,7 @@ import {
 import { configuredFormats, knownServer, runsApplications } from './log-formats.ts';
 import { fileNamesOfUnit } from './owner.ts';
 import type { Range, RangeContent } from './read-ranges.ts';
+import { noteUnreadLines, type SearchedLogs, searchKnownLines } from './search-known-lines.ts';
 
 /**
  * Logs without a request or an error for this long count as idle, ms. It is also the polling interval for a journal
@@ -65,6 +66,7 @@ type State = LogFinderCache & {
   readonly lastVisits: Map<UnitName, number>;
   /** By log: the `unrotatedPath` of its files, or the name of a unit for its journal. */
   readonly qualities: Map<string, LogQuality>;
+  readonly searched: SearchedLogs;
   /** Whether any log has had a request or an error within the last `IDLE_MS`. */
   needsFullSpeed?: boolean;
   /** When the logs were last read, monotonic ms. */
@@ -203,11 +205,12 @@ const journalUnits = (
 };
 
 /** Records how much of a range was understood, from which coverage.ts derives the blind spots of its log. */
-const updateQuality = ({ qualities }: State, { range, content }: RangeResult): void => {
+const updateQuality = ({ qualities, searched }: State, { range, content }: RangeResult): void => {
   const { unit, file, age, skipped } = range;
   const { requests, text, textCount, bytes } = content;
   const hasSkippedRequests = requests.length > 0 && (skipped > 0 || (!file && bytes > FULL_RANGE_BYTES));
   const isSampled = age === 'new' && (hasSkippedRequests || textCount > text.length);
+  if (file && age === 'new' && (skipped > 0 || textCount > text.length)) noteUnreadLines(searched, file);
   const isUndated =
     age === 'latest' && requests.length > 0 && requests.every(({ loggedMs }) => loggedMs === 0);
   const key = logKeyOf(range);
@@ -294,7 +297,10 @@ const readLogs = async (
   const fileRanges = rangesToRead(foundLogs.files, state.offsets).map((range): UnitRange => {
     return { ...range, unit: range.file.unit, settings: range.file.settings };
   });
-  const fileResults = await readContents(run.shell, fileRanges);
+  const [fileResults] = await Promise.all([
+    readContents(run.shell, fileRanges),
+    searchKnownLines(run, foundLogs, state.searched),
+  ]);
   if (fileResults === undefined) return undefined;
   for (const result of fileResults) updateQuality(state, result);
   // The range at which the node ran out of time is skipped, so that it cannot block the others again.
@@ -410,7 +416,12 @@ export const logFilesCollector = defineCollector({
   suppliesCollector: 'logErrors',
   limits: { isShared: true },
   keepsState: true,
-  newState: (): State => ({ journalTimes: new Map(), lastVisits: new Map(), qualities: new Map() }),
+  newState: (): State => ({
+    journalTimes: new Map(),
+    lastVisits: new Map(),
+    qualities: new Map(),
+    searched: new Map(),
+  }),
   read: async (run, state) => {
     const { shell, snapshot, topology, clock, analysis, analyse } = run;
     if (snapshot === undefined || topology.services.length === 0) return undefined;

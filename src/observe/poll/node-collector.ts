@@ -202,7 +202,7 @@ export const createNodeCollector = (
   };
   const analyse: CollectorRun['analyse'] = (measurement) => {
     trace({ kind: 'measured', node: node.name, measurement });
-    return addMeasurement(analysis, measurement, { ...latestNodeState(), isOnce: context.isOnce });
+    return addMeasurement(analysis, measurement, { ...latestNodeState(), topology, isOnce: context.isOnce });
   };
   const sharedContext = { ...context, analysis, analyse };
 

@@ -1,7 +1,7 @@
 /**
  * Collects the status that programs put into their process titles, which every account may read. PostgreSQL shows its
  * role and its lock waits there. The rules come from `known/`. A title may hold a client's address, so only the results
- * of the rules leave this file.
+ * of the rules, and the addresses of replicas, leave this file.
  *
  * A fault rule matches if some title matches its pattern `has`, some title matches `with` (the companion), and none
  * matches `excludes`. A rule with `blocks` also needs evidence of harm. The first rule that has matched for
@@ -10,6 +10,7 @@
 
 import { pause } from '../../lib/pause.ts';
 import { cgroupUnitOf } from '../../model/containers.ts';
+import type { LineRules } from '../../model/known-lines.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { serviceByUnit } from '../../model/topology/graph.ts';
@@ -17,6 +18,8 @@ import type { InternalFault, TitleReading, TitleRules } from '../../model/unit-i
 import { isUp } from '../../model/unit-state.ts';
 import { defineCollector } from '../collect/collector.ts';
 import { linesOf } from '../collect/parts.ts';
+import type { NodeShell } from '../collect/shell.ts';
+import { positionsIn, readReplayProcess } from './title-positions.ts';
 
 /** A rule must hold for this long, ms. Most lock waits are far shorter, and a standby reconnects every 5 s. */
 const LASTING_MS = 10_000;
@@ -77,6 +80,8 @@ type State = {
 type WatchedUnit = {
   readonly unit: UnitFacts;
   readonly rules: TitleRules;
+  /** The rules for its log, whose faults a title may end. */
+  readonly lineRules: LineRules | undefined;
   /** Slow requests are traced to the unit. */
   readonly delaysRequests: boolean;
 };
@@ -154,8 +159,37 @@ const lastingFault = (
   };
 };
 
+const endedFaultsIn = (processes: readonly Process[], rules: LineRules | undefined): readonly string[] =>
+  (rules?.faults ?? []).flatMap(({ kind, untilTitle }) =>
+    untilTitle !== undefined && matchTitles(processes, untilTitle).length > 0 ? kind : [],
+  );
+
+/** Whether a replica has a backlog that is too recent to show if its replay moves. */
+const hasNewBacklog = ({ positions }: TitleReading, nowMs: number): boolean =>
+  nowMs - (positions?.replay?.backlog?.atMs ?? -Infinity) < LASTING_MS;
+
+/** Adds the state of the replaying process to the readings with a backlog that has lasted. */
+const withReplayProcesses = (
+  shell: NodeShell,
+  watchedUnits: readonly WatchedUnit[],
+  allProcesses: readonly Process[],
+  readings: readonly TitleReading[],
+): Promise<readonly TitleReading[]> =>
+  Promise.all(
+    readings.map(async (reading, index) => {
+      const { positions } = reading;
+      const { unit, rules } = watchedUnits[index] ?? {};
+      if (!positions?.replay?.backlog || hasNewBacklog(reading, positions.atMs) || !unit || !rules?.positions)
+        return reading;
+      const processes = allProcesses.filter((process) => process.unit === cgroupUnitOf(unit));
+      const process = await readReplayProcess(shell, processes, rules.positions);
+      return process ? { ...reading, positions: { ...positions, process } } : reading;
+    }),
+  );
+
 /**
- * Updates `state` from one listing. `isMatched`: a rule matches now. `isPending`: a match is too recent to count yet.
+ * Updates `state` from one listing. `isMatched`: a rule matches now. `isPending`: a match or a backlog is too recent to
+ * count yet.
  */
 const applyRules = (
   watchedUnits: readonly WatchedUnit[],
@@ -186,21 +220,29 @@ const applyRules = (
     const fault = lastingFault(candidates, previous?.fault, nowMs);
     const role = rules.roles?.find(({ has }) => matchTitles(processes, has).length > 0)?.role;
     const promotion = promotionIn(processes, rules, previous, nowMs);
+    const positions = rules.positions && positionsIn(processes, rules.positions, previous?.positions, nowMs);
+    const endedFaults = endedFaultsIn(processes, watchedUnit.lineRules);
     const reading = {
       unit,
       invocation,
       ...segments,
       ...promotion,
+      ...(positions && { positions }),
+      ...(endedFaults.length > 0 && { endedFaults }),
       ...(role && { role }),
       ...(fault && { fault }),
     };
-    return { reading, isMatched: candidates.length > 0 };
+    // A warning may stand for weeks, and its end is not urgent.
+    const isMatched = candidates.some((candidate) => !(candidate.fault.warning && fault));
+    return { reading, isMatched };
   });
   state.matchedSince = matchedSince;
   state.readings = results.map(({ reading }) => reading);
   return {
     isMatched: results.some(({ isMatched }) => isMatched),
-    isPending: results.some(({ isMatched, reading }) => isMatched && reading.fault === undefined),
+    isPending: results.some(
+      ({ isMatched, reading }) => (isMatched && reading.fault === undefined) || hasNewBacklog(reading, nowMs),
+    ),
   };
 };
 
@@ -219,9 +261,9 @@ export const titlesCollector = defineCollector({
   newState: (): State => ({ matchedSince: new Map(), readings: [], invocations: '', dueMs: 0 }),
   read: async ({ shell, clock, cluster, focus, node, topology, snapshot, plans }, state) => {
     const watchedUnits = (snapshot?.units ?? []).filter(isUp).flatMap((unit) => {
-      const rules = serviceByUnit(topology, unit.unit)?.titles;
+      const { titles: rules, logLines: lineRules } = serviceByUnit(topology, unit.unit) ?? {};
       const delaysRequests = focus?.delaysRequests(unit) === true;
-      return rules ? { unit, rules, delaysRequests } : [];
+      return rules ? { unit, rules, lineRules, delaysRequests } : [];
     });
     // An empty result means that nothing is to be watched, which is known only with a snapshot and services.
     if (watchedUnits.length === 0) return snapshot && topology.services.length > 0 ? [] : undefined;
@@ -233,12 +275,9 @@ export const titlesCollector = defineCollector({
     for (;;) {
       const result = await shell.run(titlesCommand(watchedUnits), { isShared: true });
       if (!result.ok) return undefined;
-      const { isMatched, isPending } = applyRules(
-        watchedUnits,
-        parseProcesses(result.stdout),
-        state,
-        clock.now(),
-      );
+      const processes = parseProcesses(result.stdout);
+      const { isMatched, isPending } = applyRules(watchedUnits, processes, state, clock.now());
+      state.readings = await withReplayProcesses(shell, watchedUnits, processes, state.readings);
       state.invocations = invocations;
       // The processes of a new run may be too young to show its role.
       state.dueMs = isMatched || hasNewInvocation ? 0 : clock.monotonic() + IDLE_INTERVAL_MS;

@@ -117,10 +117,14 @@ const briefReason = (state: AppState, { reason, label }: InstanceState): string 
   return reason?.kind === 'checks' ? shortText(reason) : label;
 };
 
+/** A primary that is down reports no role. */
+const isFailingPrimary = ({ cluster }: AppState, { service, node }: InstanceState): boolean =>
+  cluster.services.get(service)?.failingPrimary?.node === node;
+
 /** The text after the verdict of an instance: its role, its reason, and a pending restart. A page is not brief. */
 export const instanceText = (state: AppState, instance: InstanceState, { isBrief = true } = {}): string =>
   [
-    roleText(state.topology, instance),
+    roleText(state.topology, instance) ?? (isFailingPrimary(state, instance) && 'primary'),
     isBrief ? briefReason(state, instance) : reasonText(instance.reason),
     needsRestart(state, instance) && NEEDS_RESTART,
   ]
