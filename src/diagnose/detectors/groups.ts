@@ -11,6 +11,7 @@ import { sentenceList } from '../../model/text/phrases.ts';
 import { serviceTitle } from '../../model/topology/graph.ts';
 import { isVoting } from '../../model/votes.ts';
 import { listedMembersOf } from '../health/group-reports.ts';
+import { knownLinesOf } from '../health/inner-readings.ts';
 import { replicaLoopText } from '../health/missing-primary.ts';
 import { concurrentLeadersOf, splitIn } from '../health/split.ts';
 import { concurrentLeadersSentence, separateClustersSentence } from '../reasons/group-text.ts';
@@ -34,6 +35,17 @@ const degradedText = ({ name, reason }: ServiceState, { topology }: ClusterHealt
 const separationEvidence = ([member]: readonly InstanceState[], { facts }: ClusterHealth): string => {
   const addresses = member && listedMembersOf(member, facts);
   return addresses ? `${member.node} knows only ${sentenceList(addresses)}` : 'the cluster ids differ';
+};
+
+/** Names the member that its log shows to have been promoted last; empty if no log shows a promotion. */
+const promotionText = (members: readonly InstanceState[], { facts }: ClusterHealth): string => {
+  const [newest] = members
+    .flatMap((member) => {
+      const promotion = knownLinesOf(member, facts)?.replica?.promotion;
+      return promotion ? { node: member.node, atMs: promotion.atMs } : [];
+    })
+    .toSorted((a, b) => b.atMs - a.atMs);
+  return newest ? `, and ${newest.node} was promoted` : '';
 };
 
 /** One detection for each group whose members disagree about their leader or about its size. */
@@ -66,7 +78,7 @@ const splitGroups = (cluster: ClusterHealth): readonly Detection[] =>
               nodes,
               service.primaries?.isSplit,
             ),
-            why: `each claims to be the ${service.primaries ? 'primary' : 'leader'}`,
+            why: `each claims to be the ${service.primaries ? 'primary' : 'leader'}${promotionText(members, cluster)}`,
             sinceMs: service.primaries?.sinceMs ?? secondMs,
           }
         : {
