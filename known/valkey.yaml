@@ -19,6 +19,13 @@ checks:
         message: rejects writes, as it cannot save its data
         rejectsClients: true
         remedy: let it write its files again (its log says why)
+      # The answer to every command while a script runs for more than 5 s.
+      - &busy
+        name: -BUSY
+        role: fault
+        message: rejects all commands, as a script keeps it busy
+        rejectsClients: true
+        remedy: wait for the script, or end it (SCRIPT KILL)
       # For so many ms it has been above maxmemory, whatever its policy. Version 6 does not tell. The number goes on
       # rising once the limit is removed.
       - &memory
@@ -63,6 +70,7 @@ checks:
     fields: &standalone
       - *loading
       - *disk
+      - *busy
       - *memory
       - *limit
       - *replicas
@@ -86,7 +94,7 @@ checks:
     # For a user that may do nothing else, and so needs no password. The server then accepts any.
     send: [AUTH plasmatop -, PING, INFO, INFO commandstats]
     # The user may ask PING, too.
-    matches: PONG|MISCONF|LOADING|MASTERDOWN
+    matches: PONG|MISCONF|BUSY|LOADING|MASTERDOWN
 blindSpots:
   state: >-
     its role, and whether it accepts writes, are unknown, because its check cannot log in. Remedy: add "user

@@ -112,14 +112,16 @@ const replicaLogOf = (rules: NonNullable<LineRules['replica']>, matches: Matches
     newest('streams'),
     newest('upstream'),
   ];
+  const recovery = isLater(newest('restores'), begins) ? newest('restores') : begins;
   // The start of the replica may have been rotated out of the log long ago.
-  const hasFollowed = isLater(newest('follows'), begins) && !isLater(newest('restores'), begins);
+  const hasFollowed = isLater(newest('follows'), begins) && recovery === begins;
   const host = isLater(upstream, streams) && isLater(upstream, begins) ? upstream?.capture : undefined;
   const isPromoted = promoted !== undefined && hasFollowed && isLater(promoted, newest('follows'));
   return {
     ...(isPromoted && {
       promotion: { atMs: promoted.line.atMs - run.skewMs, ...(host && { upstream: host }) },
     }),
+    ...(recovery && { recoveredAtMs: recovery.line.atMs - run.skewMs }),
     ...(streams?.capture && { streamStart: streams.capture }),
     ...(isOfRun(begins, run) && { isComplete: true }),
     ...(isOfRun(newest('paused'), run) && { wasPaused: true }),

@@ -55,6 +55,8 @@ export type LineRules = Shape<ReturnType<typeof lineRulesBlock<z.ZodNumber>>>;
 const replicaLogSchema = z.object({
   /** The server was promoted while it followed a primary. `upstream` is that primary's host, if the log names it. */
   promotion: z.object({ atMs: z.number(), upstream: z.string().optional() }).optional(),
+  /** When the server last started as a replica, or restored a backup. */
+  recoveredAtMs: z.number().optional(),
   /** The position at which the last stream began: "0/3000000". */
   streamStart: z.string().optional(),
   /** The log reaches back to the start of the present run. */

@@ -26,7 +26,10 @@ const formerPrimaryOf = (
   const promotion = knownLinesOf(promoted, input.facts)?.replica?.promotion;
   if (promotion === undefined) return undefined;
   const others = members.filter((member) => member !== promoted);
-  const primaries = others.filter(({ memberRole }) => memberRole === 'leader');
+  // A server that has been set up from a backup since is not the one that was left.
+  const hasSameData = (member: EvaluatedInstance): boolean =>
+    (knownLinesOf(member, input.facts)?.replica?.recoveredAtMs ?? -Infinity) < promotion.atMs;
+  const primaries = others.filter((member) => member.memberRole === 'leader' && hasSameData(member));
   if (promotion.upstream !== undefined) {
     const upstream = nodeAtHost(input, promotion.upstream, promoted.node);
     // A floating address may have moved to the promoted server since, and then says nothing.

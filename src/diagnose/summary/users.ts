@@ -207,7 +207,14 @@ export const usersImpact = (
     return {
       users: `User impact is not known: the answers are up to ${formatAge(cluster.oldestOutdatedAgeMs)} old.`,
     };
-  const predictedImpact = usersText(cluster, causes) ?? fallbackImpact(top, cluster);
+  const matrixImpact = usersText(cluster, causes);
+  // The matrix describes a service as a whole, and knows nothing of its primary.
+  const degradedPrimary = causes
+    .flatMap(({ services }) => services.flatMap((name) => cluster.services.get(name) ?? []))
+    .find(({ failingPrimary, verdict }) => failingPrimary && verdict === 'degraded');
+  const predictedImpact = matrixImpact
+    ? [writesText(degradedPrimary, cluster), matrixImpact].filter(Boolean).join(' ')
+    : fallbackImpact(top, cluster);
   const users = predictedImpact === NOT_KNOWN ? (trafficText(cluster) ?? predictedImpact) : predictedImpact;
   return { users, guess: usersGuess(cluster, causes) };
 };

@@ -25,6 +25,7 @@ import { listenersCommand } from '../../../src/observe/containers/listeners.ts';
 import { hintCommands } from '../../../src/observe/files/finder.ts';
 import { ANY_DAYS, listCommand } from '../../../src/observe/files/listing.ts';
 import { readCommand } from '../../../src/observe/files/read-ranges.ts';
+import { knownLinesCommand } from '../../../src/observe/files/search-known-lines.ts';
 import { FOLLOW_UP_SCRIPT } from '../../../src/observe/follow-ups/script.ts';
 import { LIST_PROCESSES, readActivity } from '../../../src/observe/host/activity.ts';
 import { planDisks } from '../../../src/observe/host/disk-commands.ts';
@@ -45,6 +46,7 @@ import {
   processCommands,
 } from '../../../src/observe/processes/process-stats.ts';
 import { PROCESSES_COMMAND } from '../../../src/observe/processes/table.ts';
+import { replayCommand } from '../../../src/observe/processes/title-positions.ts';
 import { titlesCommand } from '../../../src/observe/processes/titles.ts';
 import { configurationCommand } from '../../../src/observe/servers/read-configuration.ts';
 import { readServers } from '../../../src/observe/servers/read-servers.ts';
@@ -197,6 +199,24 @@ describe('the forced command', () => {
       'the titles of processes',
       remoteCommand(titlesCommand([{ rules: { program: 'postgres' } }])),
       /ran ps -ww/,
+    ],
+    [
+      'the replay of a replica',
+      remoteCommand(replayCommand(`${process.pid}`, '/etc/postgresql/17/main')),
+      /^State:/,
+    ],
+    [
+      'the known lines of a log',
+      remoteCommand(
+        knownLinesCommand([
+          {
+            unit: 'a.service',
+            bytes: 0,
+            rules: { faults: [{ kind: 'a', has: "^can't (save|write)$", message: 'a', remedy: 'a' }] },
+          },
+        ]),
+      ),
+      /^plasmatop:log/,
     ],
     ['the log of pm2', partsLine(pm2LogParts('/home/app/.pm2/pm2.log')), /plasmatop:end/],
     ['the process list', remoteCommand(PROCESSES_COMMAND), /ran ps -e/],

@@ -9,7 +9,11 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { loadConfig } from '../../../src/config/load.ts';
 import type { LoadOptions } from '../../../src/config/load-inputs.ts';
-import { knownSoftware, loadCustomSoftware } from '../../../src/config/topology/known-software.ts';
+import {
+  inheritedTraitsOf,
+  knownSoftware,
+  loadCustomSoftware,
+} from '../../../src/config/topology/known-software.ts';
 import type { DiscoveryResult } from '../../../src/discovery/discovery-result.ts';
 import { draftOf } from '../../../src/discovery/draft.ts';
 import { configurationText } from '../../../src/discovery/render-yaml.ts';
@@ -50,6 +54,19 @@ describe('a custom software definition', () => {
       checks: [{ id: 'p' }],
       commands: [{ id: 'daemon' }, { id: 'controller' }, { id: 'state', run: ['mine'] }],
     });
+  });
+
+  it('the faults that a custom definition names in a log are added to the built-in ones, with their times in ms', () => {
+    writeCustomSoftware(
+      'units: [redis-server]\nlogLines: { faults: [{ kind: mine, has: lost, lasts: 90s, message: m, remedy: r }] }',
+    );
+    load();
+    const { faults = [] } = inheritedTraitsOf(knownSoftware('redis-server.service')).logLines ?? {};
+    expect(faults.map(({ kind, lasts }) => [kind, lasts])).toEqual([
+      ['save', 300_000],
+      ['aof', 300_000],
+      ['mine', 90_000],
+    ]);
   });
 
   it('an invalid or world-writable custom definition is refused, and each mistake is reported with its line', () => {

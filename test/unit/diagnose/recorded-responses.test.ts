@@ -111,7 +111,7 @@ it.each<[string, string, readonly Member[], readonly unknown[]]>([
     [{ state: 'redis-noeviction' }, replica],
     [
       `down: Redis fails on node01: ${NO_MEMORY}`,
-      'Programs lose their sessions, queues and caches.',
+      'All writes fail. The replicas serve only reads.',
       'raise maxmemory, or delete keys: redis on node01',
     ],
   ],

@@ -238,6 +238,7 @@ const EXPECTED_READINGS: Readonly<
   'rabbitmq-memory-alarm': ['rabbitmq-server', 'alarms', 'takes no messages, as its memory is used up'],
   redis: ['redis-server', 'state', 'ok', 'leader'],
   'redis-allkeys-lru': ['redis-server', 'state', 'ok', 'leader'],
+  'redis-busy': ['redis-server', 'state', 'rejects all commands, as a script keeps it busy'],
   'redis-limit-lifted': ['redis-server', 'state', 'ok', 'leader'],
   'redis-no-replicas': ['redis-server', 'state', 'rejects writes, as it has too few replicas', 'leader'],
   'redis-no-snapshot': ['redis-server', 'state', 'ok', 'leader'],

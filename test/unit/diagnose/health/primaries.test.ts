@@ -4,7 +4,14 @@ import { nextAlert } from '../../../../src/commands/console/alerts.ts';
 import { concurrentLeadersOf } from '../../../../src/diagnose/health/split.ts';
 import { nextSteps } from '../../../../src/diagnose/next-steps.ts';
 import { topologyFromYaml } from '../shop.ts';
-import { afterPolls, evaluateWorld, passingProbe, type World, worldWithNodes } from '../world.ts';
+import {
+  afterPolls,
+  evaluateWorld,
+  failingProbe,
+  passingProbe,
+  type World,
+  worldWithNodes,
+} from '../world.ts';
 
 const topology = topologyFromYaml(`
 name: site
@@ -112,4 +119,16 @@ it('reports two primaries after one poll if the saved history puts them in one g
   const history = [{ name: 'db', group: ['node01', 'node02'] }];
   const world = { ...unpolledWorld(), options: { ...unpolledWorld().options, firstPollMs: 0, history } };
   expect(conflictingPrimaries(afterSeconds(world, 2, PRIMARY, PRIMARY))).toEqual(['node01', 'node02']);
+});
+
+it('says that writes fail as soon as the primary does not answer, and names it', () => {
+  const withoutPrimary = afterPolls(primaryAndReplica, 5, (target, atMs) =>
+    target.node === 'node01' ? failingProbe(atMs, 'refused') : passingProbe(target, atMs, REPLICA),
+  );
+  const { services, headline } = evaluateWorld(withoutPrimary);
+  expect(services.get('db')).toMatchObject({
+    failingPrimary: { node: 'node01', isLost: true },
+    reason: { text: 'writes fail: the primary on node01 does not serve' },
+  });
+  expect(headline.users).toBe('Writes to db fail: its primary on node01 does not serve.');
 });

@@ -67,7 +67,7 @@ test('claims "No user impact" for a failing replica, but not for a failing prima
   const users = (node: string) =>
     evaluateAfter(dbTopology([IMPACT, FAILOVER_MITIGATION], ROLE), refusing(node)).headline.users;
   expect([users('node01'), users('node02')]).toEqual([
-    INSTANCE_COUNT_TEXT,
+    'Writes to db fail: its primary on node01 does not serve.',
     `${NO_USER_IMPACT}: ${INSTANCE_COUNT_TEXT}`,
   ]);
 });

@@ -54,7 +54,15 @@ test('derives the roles of a healthy primary and standby, and reads process titl
   const { node, pollFor } = setUpCollector();
   expect(await pollFor(62, processListing('healthy'))).toEqual([
     { unit: 'postgresql@17-main.service', invocation: 'a1', role: 'leader' },
-    { unit: 'postgresql@17-sb.service', invocation: 'a1', role: 'follower' },
+    {
+      unit: 'postgresql@17-sb.service',
+      invocation: 'a1',
+      role: 'follower',
+      positions: {
+        atMs: 52_000,
+        replay: { received: 50_470_552, segment: '000000010000000000000003', segmentBytes: 16 * 1024 ** 2 },
+      },
+    },
   ]);
   expect(node.commands).toBe(7);
 });
