@@ -199,14 +199,28 @@ export const isSideIssue = (finding: Finding, cluster: ClusterHealth): boolean =
   (finding.priority === 'warning' && finding.verdict === 'degraded') ||
   (causesOf(finding).length > 0 && causesOf(finding).every((cause) => isIsolatedTimerJob(cause, cluster)));
 
+/** A program logs the errors around a known line within this time, ms. */
+const SAME_FAULT_MS = 60_000;
+
+/** Whether the errors are probably those of the fault that a known log line names, and so say less than the warning. */
+const repeatsWarning = (errors: Finding, warning: Finding): boolean =>
+  warning.kind === 'internal-warning' &&
+  errors.kind === 'log-errors' &&
+  errors.role === 'anomaly' &&
+  errors.services.every((name) => warning.services.includes(name)) &&
+  errors.nodes.some((node) => warning.nodes.includes(node)) &&
+  (errors.predatesConsole === true || errors.sinceMs - warning.sinceMs < SAME_FAULT_MS);
+
 /** Puts new errors, waits and other anomalies before side issues. */
 const withNewsBeforeSideIssues = (ranked: readonly Finding[], cluster: ClusterHealth): readonly Finding[] => {
   const [first] = ranked;
   if (first === undefined || !isSideIssue(first, cluster)) return ranked;
-  const news = ranked.find(
-    ({ priority, sinceMs }) =>
-      priority === 'log-errors' || (priority === 'anomaly' && cluster.atMs - sinceMs < NEWS_MS),
-  );
+  const news = ranked
+    .filter((finding) => !repeatsWarning(finding, first))
+    .find(
+      ({ priority, sinceMs }) =>
+        priority === 'log-errors' || (priority === 'anomaly' && cluster.atMs - sinceMs < NEWS_MS),
+    );
   return news ? [...new Set([news, ...ranked])] : ranked;
 };
 

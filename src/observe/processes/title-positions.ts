@@ -89,7 +89,8 @@ export const positionsIn = (
 export const REPLAY_SCRIPT = asOneLine(`
   case $1 in *[!0-9]*) exit 2 ;; esac;
   grep -s ^State: "/proc/$1/status";
-  case $2 in /etc/*) grep -rlsE --include="*.conf" "^[[:space:]]*recovery_min_apply_delay[^#0-9]*[1-9]" "$2" ;; esac`);
+  case $2 in /etc/*) grep -rlsE --include="*.conf" "^[[:space:]]*recovery_min_apply_delay[^#0-9]*[1-9]" "$2" ;; esac;
+  exit 0`);
 
 export const replayCommand = (pid: string, folder = ''): Command =>
   scriptCommand(REPLAY_SCRIPT, isScriptArgument(folder) ? [pid, folder] : [pid]);
