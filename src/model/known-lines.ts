@@ -3,7 +3,6 @@
  * count at any level, and however long the log has had them.
  */
 import * as z from 'zod';
-import { logLineSchema } from './log.ts';
 import type { Shape } from './schema.ts';
 import type { TextSchema, ValueSchemas } from './topology-blocks.ts';
 import { faultKeys, faultSchema } from './unit-internals.ts';
@@ -68,7 +67,7 @@ const replicaLogSchema = z.object({
 export type ReplicaLog = Shape<typeof replicaLogSchema>;
 
 export const knownLinesSchema = z.object({
-  unit: logLineSchema.shape.unit,
+  unit: z.string(),
   invocation: z.string().optional(),
   faults: z.array(faultSchema),
   replica: replicaLogSchema.optional(),

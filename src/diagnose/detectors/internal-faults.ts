@@ -1,6 +1,7 @@
 /** Detects faults inside running units, and containers that fail although no watched unit runs them. */
 
 import { statusFaultOf } from '../../facts/health-response.ts';
+import { messageOf } from '../../logs/message.ts';
 import type { ClusterHealth } from '../../model/cluster.ts';
 import { instanceSubject, nodeSubject } from '../../model/finding.ts';
 import { instancesAmong } from '../../model/lookup.ts';
@@ -26,7 +27,7 @@ const internalWarnings = ({ instances, facts, topology }: ClusterHealth): readon
       summary: `${serviceTitle(topology, service)} on ${node}: ${message}.`,
       reason: { kind: 'warning', text: message, label: kind },
       impact,
-      log,
+      log: log && messageOf(log),
       sinceMs,
       advice: `on ${node}, ${remedy}`,
     }));

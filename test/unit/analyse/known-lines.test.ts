@@ -74,6 +74,7 @@ describe('a failing WAL archive', () => {
     expect(headline).toMatchObject({
       verdict: 'degraded',
       sentence: 'db on node01: it cannot archive its WAL.',
+      cause: expect.stringMatching(/^archiving write-ahead log file .* failed too many times/u),
       users: 'No backup has the new writes, and the WAL fills the disk.',
     });
     expect(findings).toMatchObject([
