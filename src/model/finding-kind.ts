@@ -36,6 +36,7 @@ export type FindingKind =
   | 'group-check'
   | 'host-problem'
   | 'internal-fault'
+  | 'internal-warning'
   | 'late'
   | 'local-fault'
   | 'log-errors'
