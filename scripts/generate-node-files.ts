@@ -23,6 +23,7 @@ import { ERASED_AT_BOOT_PARTS } from '../src/observe/host/erased-at-boot.ts';
 import { HANG_SURVEY_PARTS, PROGRAM_NAMES_COMMAND } from '../src/observe/host/host-collector.ts';
 import { hostCommand } from '../src/observe/host/host-command.ts';
 import { SHUTDOWN_PARTS } from '../src/observe/host/shutdown.ts';
+import { JOBS_SCRIPT } from '../src/observe/jobs/script.ts';
 import { SUMMARY_SCRIPT } from '../src/observe/journal/journal-summary.ts';
 import { LISTENERS_PARTS } from '../src/observe/poll/passive-port-checks.ts';
 import { LIMIT_PARTS } from '../src/observe/processes/limits.ts';
@@ -84,6 +85,7 @@ const SCRIPTS = {
   containers: INSPECT_SCRIPT,
   'logs of containers': LOGS_SCRIPT,
   'follow-ups': FOLLOW_UP_SCRIPT,
+  'scheduled jobs': JOBS_SCRIPT,
   'summary of the journal': SUMMARY_SCRIPT,
 };
 

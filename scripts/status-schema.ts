@@ -345,6 +345,53 @@ const serviceState = z.strictObject({
   quorum: quorum.optional().describe('The state of the quorum, if the service has one.'),
 });
 
+const jobState = z.strictObject({
+  name: z.string().describe('The name of the unit, of the crontab, or of the program that the job runs.'),
+  node,
+  verdict,
+  scheduler: z
+    .enum(['timer', 'cron'])
+    .describe('`timer`: a systemd timer starts the job. `cron`: cron starts it.'),
+  schedule: z
+    .string()
+    .optional()
+    .describe('When the job runs. Absent if the account cannot read its crontab.'),
+  source: z.string().optional().describe('The timer or the crontab that defines the job.'),
+  isSystem: z.boolean().describe('The job has come with the distribution.'),
+  unit: unit.optional().describe('The unit that the timer starts.'),
+  user: z.string().optional().describe('The account as which cron runs the job.'),
+  command: z
+    .string()
+    .optional()
+    .describe('The command of a cron job. Arguments that may be secrets are masked.'),
+  outputFile: z.string().optional().describe('The file to which the command redirects its messages.'),
+  problem: z
+    .strictObject({
+      kind: z
+        .enum(['failed', 'overdue', 'skipped', 'rejected'])
+        .describe(
+          '`failed`: the last run has failed or logged an error. `overdue`: the job does not start when it is due. `skipped`: a condition keeps skipping it. `rejected`: cron ignores its crontab.',
+        ),
+      reason: z.string().describe('The evidence, such as the exit status or the unmet condition.'),
+    })
+    .optional()
+    .describe('This field is present if the job has a problem.'),
+  lastRun: z
+    .strictObject({
+      atMs: ms.describe(`When the run began (cron) or ended (a timer), ${EPOCH}.`),
+      outcome: z
+        .enum(['ok', 'ran', 'running', 'failed', 'skipped'])
+        .describe(
+          '`ok`: the run has succeeded. `ran`: it has ended, and cron logs no exit status. `running`: it is under way. `failed`: it has failed. `skipped`: a condition was not met.',
+        ),
+    })
+    .optional()
+    .describe('The last run. Absent if the log has none.'),
+  lastSuccessMs: ms
+    .optional()
+    .describe(`The time of the last run that is known to have succeeded, ${EPOCH}.`),
+});
+
 const execMainCode = z
   .number()
   .describe('How the process ended (ExecMainCode): 1 exited, 2 killed, 3 dumped core.');
@@ -949,6 +996,7 @@ export const statusSchema = z
       .describe('Notices are informational messages that do not affect any verdict.'),
     services: z.array(serviceState).describe('The state of each service over all its nodes.'),
     instances: z.array(instanceState).describe('The state of each service on each node.'),
+    jobs: z.array(jobState).describe('The state of each scheduled job, of a timer or of cron, on each node.'),
     nodes: z.array(nodeState).describe('The state of each node.'),
     next: z
       .array(nextStep)

@@ -18,6 +18,7 @@ const always = (): boolean => true;
 export const REPLACES_PREVIOUS: { readonly [Name in ResultName]: (result: NodeResults[Name]) => boolean } = {
   relations: always,
   jobQueue: always,
+  jobs: always,
   cloudInit: always,
   unitSettings: always,
   shutdown: always,

@@ -48,6 +48,8 @@ const PRECEDENCE = {
   checks: interprets,
   /** A boot step that the service needs has failed, or still runs. */
   bootStep: interprets,
+  /** The last run of a timer's job has failed, although systemd no longer says so. */
+  lastRun: adds,
   /** A fault inside the running unit: in its process titles, its programs or its containers. */
   programs: explains,
   /** The disk with the service's data is full or read-only. */

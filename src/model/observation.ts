@@ -17,6 +17,7 @@ import { followUpsSchema } from './follow-up-schema.ts';
 import { hostSchema } from './host.ts';
 import { peerCountSchema, unitInspectionSchema } from './inspection-schema.ts';
 import type { NodeName } from './inventory.ts';
+import { jobsSchema } from './job-schema.ts';
 import { logErrorsSchema, logLineSchema, logSampleSchema } from './log.ts';
 import { maintenanceSchema } from './maintenance-schema.ts';
 import { manifestSchema } from './manifest.ts';
@@ -361,6 +362,7 @@ export const nodeResultsSchema = z.object({
   /** The dependencies of those units that the node's systemd has loaded. */
   relations: z.array(relationsSchema),
   jobQueue: jobQueueSchema,
+  jobs: jobsSchema,
   /** Absent unless cloud-init has run on the node. */
   cloudInit: cloudInitSchema,
   /** Read when an action is planned on the node. A unit that is missing could not be read. */

@@ -10,7 +10,8 @@ import { headerState } from './progress-banner.ts';
 import { nodeRowsOf, selectedRow, treeRowsOf } from './rows.ts';
 import { type AppState, displayedData, topFrame, type ViewId } from './state.ts';
 import { nodeRowId } from './subjects.ts';
-import { type JumpTarget, nextJumpTarget, nextProblem } from './tree/rows.ts';
+import { type JumpTarget, nextJumpTarget } from './tree/jump-targets.ts';
+import { nextProblem } from './tree/rows.ts';
 import { unitRowsOf, unitVerdict } from './unit-rows.ts';
 
 const VERDICTS: Readonly<Record<BootState, Verdict | undefined>> = {

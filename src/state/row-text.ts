@@ -12,6 +12,7 @@ import { nodeRanges } from '../model/text/name-lists.ts';
 import { isQueued } from './actions.ts';
 import { bootText } from './boot.ts';
 import { impactText } from './derived.ts';
+import { JOBS_HEADING_ID, jobText, jobWithId } from './job-summaries.ts';
 import {
   eventLabel,
   eventSubject,
@@ -87,6 +88,9 @@ export const rowText = (state: AppState): string | undefined => {
 
 const subjectText = (state: AppState, id: string | undefined): string | undefined => {
   const cluster = { ...displayedData(state).cluster, ...shownHealthOf(state) };
+  const job = jobWithId(displayedData(state).cluster, id);
+  if (job !== undefined) return jobText(job, cluster.atMs);
+  if (id === JOBS_HEADING_ID) return 'Jobs';
   const ref = parseResourceRef(id);
   switch (ref?.kind) {
     case 'step':

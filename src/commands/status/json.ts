@@ -28,6 +28,7 @@ import type { Maintenance } from '../../model/maintenance-schema.ts';
 import { activeMaintenance } from '../../model/maintenance-windows.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import { shownHealthIn } from '../../state/shown-health.ts';
+import { jobsJson } from './jobs.ts';
 import type { Selection } from './services.ts';
 
 const capabilityJson = (capability: CapabilityState) => ({
@@ -223,6 +224,7 @@ const statusDocument = (cluster: Cluster) => {
     notices: cluster.findings.flatMap(({ role, summary }) => (role === 'notice' && summary) || []),
     services: [...cluster.services.values()].map(serviceJson),
     instances: [...cluster.instances.values()].map((instance) => instanceJson(instance, cluster)),
+    jobs: jobsJson(cluster),
     nodes: [...cluster.nodes.values()].map((node) => nodeJson(node, cluster)),
     next: plannedSteps(cluster).map((step) => stepJson(step, cluster)),
   };

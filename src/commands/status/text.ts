@@ -36,6 +36,7 @@ import { isFolded, isPortOnly, serviceByName } from '../../model/topology/graph.
 import { shownHealthIn } from '../../state/shown-health.ts';
 import { newsRows, plainCells } from '../../views/news-text.ts';
 import { exitCode } from '../command.ts';
+import { jobTable } from './jobs.ts';
 
 /** Exit code of `plasmatop status`: blocked counts as down, starting and late as degraded. */
 export const VERDICT_EXITS: Readonly<Record<Verdict, number>> = {
@@ -248,6 +249,7 @@ export const statusText = (cluster: Cluster, zone: TimeZone = 0): string => {
   return [
     ...headlineLines(cluster, zone),
     ...(cluster.services.size === 0 ? [] : ['', ...serviceTable(cluster)]),
+    ...jobTable(cluster),
     ...impactLines(cluster),
     ...causeLines(cluster),
     ...section('Failing', alignColumns(failingRows)),

@@ -1,8 +1,10 @@
 /** The commands of a simulated node: those that the console sends, and those that an operator would type. */
 
 import { hash } from 'node:crypto';
+import { marker } from '../../observe/collect/parts.ts';
 import { READ_SCRIPT } from '../../observe/files/read-ranges.ts';
 import { LIST_PROCESSES } from '../../observe/host/activity.ts';
+import { JOBS_SCRIPT } from '../../observe/jobs/script.ts';
 import { SUMMARY_SCRIPT } from '../../observe/journal/journal-summary.ts';
 import { diskAt, loadAt, memoryAt, nodeCpuMs, unitCpuMs, unitMemoryAt } from '../sim/usage.ts';
 import { isLogListing, listLogs, readLogs } from './access-log.ts';
@@ -247,8 +249,13 @@ const ss: Command = (shell, args) => {
   return done(rows.join(''));
 };
 
+/** A simulated node has neither timers nor cron. */
+const noJobs = ({ world }: Shell): Reply =>
+  done(`${marker('now')}\n${Math.floor(world.nowMs / 1000)} +0000\n${marker('end')}\n`);
+
 const script: Command = (shell, args) => {
   if (args[1] === SUMMARY_SCRIPT) return summariseJournal(shell, args.slice(3));
+  if (args[1] === JOBS_SCRIPT) return noJobs(shell);
   return args[1] === READ_SCRIPT ? readLogs(shell, args.slice(4)) : failed('', 2);
 };
 

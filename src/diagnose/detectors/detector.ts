@@ -129,6 +129,8 @@ type DetectorFlags = {
   readonly isNetworkFault?: true;
   /** Nothing is known about the instances that the cause explains: they may work. */
   readonly hidesInstances?: true;
+  /** The finding is about a scheduled job, which has a row of its own. */
+  readonly isAboutJob?: true;
   /** Whole nodes do not answer, which is the strongest evidence for a cause. */
   readonly isLostNode?: true;
   /** The units of the cause are down, so the units that require them may need a start, too. */

@@ -14,6 +14,7 @@ import { firstSigns } from './first-signs.ts';
 import { groupChecks } from './group-checks.ts';
 import { GROUP_DETECTORS } from './groups.ts';
 import { INTERNAL_FAULT_DETECTORS } from './internal-faults.ts';
+import { JOB_DETECTORS } from './jobs.ts';
 import { LIMIT_DETECTORS } from './limits.ts';
 import { localFault } from './local-faults.ts';
 import { logErrors, loggedCause, silentLog } from './log-errors.ts';
@@ -65,6 +66,7 @@ export const DETECTORS: readonly Detector[] = [
   logErrors,
   silentLog,
   firstSigns,
+  ...JOB_DETECTORS,
   ...WARNING_DETECTORS,
   ...AFTER_ACTION_DETECTORS,
   failingSsh,

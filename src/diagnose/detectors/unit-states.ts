@@ -25,6 +25,7 @@ import {
   wasStartJobDropped,
 } from '../../model/unit-state.ts';
 import { waitObstacle } from '../follow-ups/start-type.ts';
+import { forgottenFailureMs } from '../jobs/last-result.ts';
 import { readFailureLog } from '../signals/log-errors.ts';
 import { obstacleOn, surroundingsOf } from '../steps/obstacles.ts';
 import type { Proposal } from '../steps/proposal.ts';
@@ -165,7 +166,7 @@ export const UNIT_DETECTORS: readonly Detector[] = [
     title: 'Unit failed',
     condition: 'systemd reports that a unit has failed or keeps crashing.',
     hasUnitsDown: true,
-    matches: (instance) => {
+    matches: (instance, { facts }) => {
       const unit = downUnit(instance);
       const { reason } = instance;
       // A timer's job that runs again counts as failed until it succeeds.
@@ -173,7 +174,7 @@ export const UNIT_DETECTORS: readonly Detector[] = [
       // SIGTERM is a request to stop, so the detector `stopped` reports that exit.
       if (unit === undefined || exitedOnSignal('SIGTERM', unit)) return false;
       if (!isFailing(unit) && innerReason?.kind !== 'failed') return false;
-      return wasKilled(unit) ? { variant: 'killed' } : true;
+      return wasKilled(unit) ? { variant: 'killed' } : { brokeAtMs: forgottenFailureMs(instance, facts) };
     },
     inspect: readFailureLog,
     steps: rerunFailed,

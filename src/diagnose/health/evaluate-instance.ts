@@ -38,6 +38,7 @@ import {
   unitIn,
   withoutUnloadedUnits,
 } from '../../model/unit-state.ts';
+import { assessLastRun } from '../jobs/last-result.ts';
 import { reasonCell, reasonText } from '../reasons/text.ts';
 import { withLostBackends } from './backends.ts';
 import { type EvaluatedCheck, evaluateCheck } from './check-verdict.ts';
@@ -331,6 +332,7 @@ const isOnlySilent = (
 /** The assessors that need only the instance's own facts. Each is in the file of its subject. */
 const ASSESSORS: readonly (readonly [Aspect, Assessor])[] = [
   ['bootStep', assessBootStep],
+  ['lastRun', assessLastRun],
   ['programs', assessPrograms],
   ['disk', assessDisk],
   ['peers', assessPeers],

@@ -17,6 +17,7 @@ import type {
 import type { Condition } from '../../model/health-conditions.ts';
 import type { HostFault } from '../../model/host.ts';
 import type { CheckId, InstanceId, NodeName } from '../../model/inventory.ts';
+import type { JobFacts } from '../../model/job-schema.ts';
 import type { InstanceMemory, Memory } from '../../model/memory-schema.ts';
 import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
 import type { ProcessFault } from '../../model/process-stats.ts';
@@ -73,6 +74,8 @@ export type NodeContext = {
     readonly port: number;
   }[];
   readonly failedUnitNames: FailedUnits;
+  /** The jobs of timers whose last run in the journal has failed. */
+  readonly failedTimerJobs: readonly JobFacts[];
   /** The node's ssh connection is down or has delivered no snapshot yet, or service discovery failed there. */
   readonly isUnread: boolean;
   /** The node's first-boot steps (one-shot units that set a service up) that have a problem. */

@@ -11,6 +11,7 @@ import { note } from '../../model/reason.ts';
 import { plural } from '../../model/text/phrases.ts';
 import type { Placements } from '../../model/topology/placements.ts';
 import { isActivating, isUp, snapshotIfFresh, unitIn } from '../../model/unit-state.ts';
+import { failedTimerJobsOn } from '../jobs/last-result.ts';
 import { hostFaultText } from '../reasons/host-text.ts';
 import { POWER_TRANSITION_TEXTS } from '../reasons/instance-reasons.ts';
 import { joinWithCommas } from '../reasons/row.ts';
@@ -172,6 +173,7 @@ export const nodeContextEvaluator = (
       servicesWithTakenPort: servicesWithTakenPort(name, { topology, facts }),
       unanswered: unansweredServices(node, services, unanswered.get(name)),
       failedUnitNames: findFailedUnits(snapshot, host?.now, options.ignoredUnits, facts.programs.get(name)),
+      failedTimerJobs: failedTimerJobsOn(facts, name),
       isUnread,
       // After a shutdown, the last systemd snapshot is no longer true.
       steps:

@@ -112,6 +112,8 @@ export const resultText = ({ failedCommand, ...unit }: UnitEnd): string => {
       return `${unit.type === CONTAINER_TYPE ? 'Docker' : 'systemd'} could not start it`;
     case 'exec-condition':
       return 'condition not met';
+    case 'dependency':
+      return 'a required unit has failed';
     case 'assert':
       return 'unmet Assert';
     default:

@@ -7,6 +7,7 @@ import { followUpsCollector } from '../follow-ups/follow-ups.ts';
 import { cloudInitCollector } from '../host/cloud-init.ts';
 import { hostCollector } from '../host/host-collector.ts';
 import { shutdownCollector } from '../host/shutdown.ts';
+import { jobsCollector } from '../jobs/jobs-collector.ts';
 import { backendsCollector } from '../journal/balancer-backends.ts';
 import { logErrorsCollector } from '../journal/log-errors.ts';
 import { backlogCollector, logSamplesCollector } from '../journal/log-samples.ts';
@@ -62,6 +63,7 @@ export const COLLECTORS: readonly Collector[] = [
   queuesCollector,
   waitsCollector,
   limitsCollector,
+  jobsCollector,
   manifestCollector,
   changesCollector,
   backlogCollector,

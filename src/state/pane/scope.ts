@@ -12,6 +12,7 @@ import { parseResourceRef } from '../../model/resource-ref.ts';
 import { plural } from '../../model/text/phrases.ts';
 import { SYSTEM_LEVEL } from '../../model/topology.ts';
 import { displayedCluster, oncePerState } from '../derived.ts';
+import { JOBS_HEADING_ID, jobWithId } from '../job-summaries.ts';
 import { markedTargets } from '../resolve-target.ts';
 import { selectedGroup, selectedSubject } from '../rows.ts';
 import type { AppState, ResourceId } from '../state.ts';
@@ -58,6 +59,8 @@ const nameOf = (ref: ResourceRef): string => {
 /** The scope of one row, or of its page. */
 const scopeOf = (state: AppState, subject: ResourceId | undefined): PaneScope => {
   const ref = parseResourceRef(subject);
+  const jobName = subject === JOBS_HEADING_ID ? 'jobs' : jobWithId(displayedCluster(state), subject)?.name;
+  if (jobName !== undefined) return { name: jobName, subject, instances: [], wholeNodes: [] };
   if (ref === undefined) return { name: '', instances: [], wholeNodes: [] };
   const instances = problemsFirst(instancesBelow(displayedCluster(state), ref));
   return { name: nameOf(ref), subject, instances, wholeNodes: ref.kind === 'node' ? [ref.node] : [] };

@@ -4,6 +4,7 @@
  * the file finds the rows with a problem, to which the cursor can jump. Pure.
  */
 
+import { detectorOf } from '../../diagnose/detectors/list.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
 import type {
   Cluster,
@@ -28,7 +29,10 @@ import { hasUnit } from '../../model/topology/service-units.ts';
 import { type Service, type Step, SYSTEM_LEVEL } from '../../model/topology.ts';
 import type { Topology } from '../../model/topology-schema.ts';
 import { isRemoved } from '../../model/unit-state.ts';
+import { JOBS_HEADING_ID, type JobSummary } from '../job-summaries.ts';
 import { type Filter, filterOf } from './filter.ts';
+import { jobOfService, unwatchedJobs } from './job-rows.ts';
+import { nextJumpTarget } from './jump-targets.ts';
 
 /** One column of a tree's guide lines, left to right: `├─`, `└─`, `│`, nothing, `┬─` or `──`. */
 export type Guide = 'tee' | 'corner' | 'line' | 'blank' | 'first' | 'only';
@@ -54,6 +58,8 @@ export type TreeRow =
       readonly instances: readonly InstanceState[];
       /** Dependency mode: the kind of its dependency on the parent; absent at a root, or if the parent is hidden. */
       readonly edge?: Dependency['by'];
+      /** Set if the service is the job of a timer. */
+      readonly job?: JobSummary | undefined;
     })
   | (RowCommon & {
       readonly kind: 'instance';
@@ -69,6 +75,9 @@ export type TreeRow =
       readonly node: NodeName;
       readonly state?: StepState;
     })
+  /** The heading of the scheduled jobs, and a job that is no watched service. */
+  | (RowCommon & { readonly kind: 'jobs' })
+  | (RowCommon & { readonly kind: 'job'; readonly job: JobSummary })
   /** A node that is itself a cause. */
   | (RowCommon & { readonly kind: 'node'; readonly node: NodeState });
 
@@ -130,6 +139,20 @@ const serviceStepRows = ({ name }: Service, cluster: Cluster): readonly StepRow[
       }),
     );
 
+const jobBranches = ({ cluster, filter }: TreeInput, areFolded: boolean): readonly Branch[] =>
+  unwatchedJobs(cluster, filter, areFolded).map((job) => ({
+    row: { kind: 'job', id: job.id, ...PLAIN_ROOT, job },
+    children: [],
+  }));
+
+/** The heading of the jobs with its rows, if there are any. */
+const jobsSection = (layout: Layout, services: readonly FilteredService[]): readonly Branch[] => {
+  const children = [...services.map((one) => serviceBranch(one, layout)), ...jobBranches(layout, false)];
+  return children.length === 0
+    ? []
+    : [{ row: { kind: 'jobs', id: JOBS_HEADING_ID, ...PLAIN_ROOT }, children }];
+};
+
 /** Returns the branch of a service, with its broken instances and steps and, when it is unfolded, all others. */
 const serviceBranch = (candidate: FilteredService, layout: Layout, edge?: ServiceRow['edge']): Branch => {
   const { unfolded, steps, cluster } = layout;
@@ -144,8 +167,9 @@ const serviceBranch = (candidate: FilteredService, layout: Layout, edge?: Servic
     ...(folded ? brokenInstanceRows(candidate, layout) : instanceRows(candidate)),
     ...otherSteps.filter((row) => !problemSteps.some((problem) => problem.id === row.id)),
   ];
+  const job = jobOfService(cluster, service);
   return {
-    row: { kind: 'service', id, ...PLAIN_ROOT, foldable, folded, service, state, instances, edge },
+    row: { kind: 'service', id, ...PLAIN_ROOT, foldable, folded, service, state, instances, edge, job },
     children: childRows.map((row) => ({ row, children: [] })),
   };
 };
@@ -261,7 +285,8 @@ const filteredServices = (input: TreeInput): readonly FilteredService[] => {
 const levelBranches = (layout: Layout, candidates: readonly FilteredService[]): readonly Branch[] =>
   layout.cluster.levels.flatMap((evaluatedLevel): Branch | [] => {
     const members = candidates.filter((candidate) => candidate.service.level === evaluatedLevel.number);
-    if (members.length === 0) return [];
+    const systemJobs = evaluatedLevel.number === SYSTEM_LEVEL ? jobBranches(layout, true) : [];
+    if (members.length + systemJobs.length === 0) return [];
     const hasProblemStep = layout.steps.some(
       ({ step, state }) => state && evaluatedLevel.services.includes(step.service ?? ''),
     );
@@ -274,7 +299,9 @@ const levelBranches = (layout: Layout, candidates: readonly FilteredService[]): 
     const folded = foldable && layout.foldedLevels?.has(level.number) === true;
     return {
       row: { kind: 'level', id: `level:${level.number}`, ...PLAIN_ROOT, foldable, folded, level },
-      children: folded ? [] : members.map((candidate) => serviceBranch(candidate, layout)),
+      children: folded
+        ? []
+        : [...members.map((candidate) => serviceBranch(candidate, layout)), ...systemJobs],
     };
   });
 
@@ -292,9 +319,9 @@ const nodeRows = ({ cluster, filter, cursorId }: TreeInput): TreeRow[] => {
   if (filter !== '') return [];
   const nodes = [...cluster.nodes.values()];
   const faultyNodes = [
-    ...namedCauses(cluster).map(({ subjects }) =>
-      subjects.flatMap((subject) => (subject.kind === 'node' ? subject.node : [])),
-    ),
+    ...namedCauses(cluster)
+      .filter((finding) => !detectorOf(finding).isAboutJob)
+      .map(({ subjects }) => subjects.flatMap((subject) => (subject.kind === 'node' ? subject.node : []))),
     nodes.flatMap(({ name, failedUnits }) => (cluster.verdict === 'ok' && failedUnits?.length ? name : [])),
   ].flatMap((names) => names.slice(0, NODE_ROWS_MAX));
   return nodes
@@ -366,11 +393,20 @@ export const treeRows = (input: TreeInput): readonly TreeRow[] => {
     ({ service, state }) => !(isSystemFolded && isFolded(service) && state.verdict === 'ok'),
   );
   const layout = { ...input, steps };
+  const { jobs = [], others = [] } = Object.groupBy(
+    input.mode === 'levels' ? candidates : visibleCandidates,
+    ({ service }) => (!isFolded(service) && jobOfService(input.cluster, service) ? 'jobs' : 'others'),
+  );
   const branches =
-    input.mode === 'levels'
-      ? levelBranches(layout, candidates)
-      : dependencyBranches(layout, visibleCandidates);
-  const nested = withoutUnnamedHeadings(flatten(branches, input.mode), input.cluster.topology);
+    input.mode === 'levels' ? levelBranches(layout, others) : dependencyBranches(layout, others);
+  // The operating system stays last.
+  const { system = [], main = [] } = Object.groupBy(branches, ({ row }) =>
+    row.kind === 'level' && row.level.number === SYSTEM_LEVEL ? 'system' : 'main',
+  );
+  const nested = [
+    ...withoutUnnamedHeadings(flatten(main, input.mode), input.cluster.topology),
+    ...flatten([...jobsSection(layout, jobs), ...system], 'levels'),
+  ];
   // A step whose service has no row stands at the end.
   return [...nested, ...steps.filter((step) => !nested.some(({ id }) => id === step.id)), ...nodes];
 };
@@ -392,36 +428,18 @@ const rowVerdict = (row: TreeRow): Verdict | undefined => {
       return row.state && 'blocked';
     case 'level':
       return row.folded ? row.level.verdict : undefined;
+    case 'job':
+      return row.job.verdict;
+    case 'jobs':
+      return undefined;
   }
-};
-
-/** A place that the selection can jump to; `isCause`: a root cause is there. */
-export type JumpTarget = {
-  readonly id: string;
-  readonly verdict: Verdict | undefined;
-  readonly isCause?: boolean;
-};
-
-/**
- * The next of `places` after `fromId` that has a root cause, wrapping around at the end. If there is none: the next
- * that is down, late or degraded, then the next that is blocked or unknown. Undefined when all are healthy or starting.
- */
-export const nextJumpTarget = (
-  places: readonly JumpTarget[],
-  fromId: string | undefined,
-): string | undefined => {
-  const index = places.findIndex((place) => place.id === fromId);
-  const searchOrder = [...places.slice(index + 1), ...places.slice(0, index + 1)];
-  const nextWithVerdict = (...verdicts: readonly (Verdict | undefined)[]) =>
-    searchOrder.find(({ verdict }) => verdict !== undefined && verdicts.includes(verdict));
-  const cause = searchOrder.find(({ isCause }) => isCause === true);
-  return (cause ?? nextWithVerdict('down', 'late', 'degraded') ?? nextWithVerdict('blocked', 'unknown'))?.id;
 };
 
 /** True when the row shows a subject of a root cause, or the service of one. */
 const isCauseRow = (row: TreeRow, causes: readonly Finding[]): boolean =>
   causes.some((cause) => {
     if (row.kind === 'service') return cause.services.includes(row.state.name);
+    if (row.kind === 'job') return detectorOf(cause).isAboutJob === true && row.job.verdict === 'degraded';
     if (row.kind === 'level')
       return row.folded && cause.services.some((name) => row.level.services.includes(name));
     return cause.subjects.some((subject) => row.id === `${subject.kind}:${subjectName(subject)}`);

@@ -13,6 +13,7 @@ import { serviceByName, stepByName } from '../../model/topology/graph.ts';
 import { isUp } from '../../model/unit-state.ts';
 import { bootOf } from '../../state/boot.ts';
 import { displayedCluster } from '../../state/derived.ts';
+import { JOBS_HEADING_ID, jobWithId } from '../../state/job-summaries.ts';
 import { uptimeAtSnapshotMs } from '../../state/node-meters.ts';
 import { roleText } from '../../state/roles.ts';
 import { fleetRowsOf, instanceOfSubject, selectedSubject } from '../../state/rows.ts';
@@ -32,6 +33,7 @@ import { CheckSection } from './check-section.tsx';
 import { EndpointsSection } from './endpoints-section.tsx';
 import { ExcerptSection, Note, Title, VerdictTable } from './fields.tsx';
 import { FlowSection, ImpactSections } from './impact-sections.tsx';
+import { JobPage, JobSection, JobsPage } from './job-page.tsx';
 import { InstanceLogs } from './log-section.tsx';
 import { FeedFields, HostSection } from './node-sections.tsx';
 import {
@@ -94,6 +96,7 @@ const InstancePage = ({ instance }: { readonly instance: InstanceState }) => {
       <Field label="blocked by">{[blockedBy?.service, blockedBy?.node].filter(Boolean).join(' on ')}</Field>
       <Field label="role">{useSelector(({ topology }) => roleText(topology, instance))}</Field>
       <WhySection instance={instance} />
+      <JobSection service={instance.service} node={node} />
       {isCheckFirst && <CheckSection checks={instance.checks} />}
       {isUnitDown && <UnitSection instance={instance} />}
       {isUnitDown && <InstanceLogs instance={instance} />}
@@ -134,6 +137,7 @@ const ServicePage = ({ service }: { readonly service: ServiceState }) => {
         </Field>
       </FullPageOnly>
       <ServiceWhySection service={service} />
+      <JobSection service={service.name} />
       <QuorumSection service={service} />
       <Section title="Nodes">
         <InstanceList instances={members} namedBy="node" />
@@ -286,6 +290,9 @@ export const SubjectPage = ({ id }: { readonly id: ResourceId | undefined }) => 
   const ref = parseResourceRef(id);
   const instance = instanceOfSubject({ ...displayedData(state), cluster }, id);
   if (instance) return <InstancePage instance={instance} />;
+  if (id === JOBS_HEADING_ID) return <JobsPage />;
+  const job = jobWithId(cluster, id);
+  if (job) return <JobPage job={job} />;
   if (ref?.kind === 'step') {
     const step = stepByName(state.topology, ref.step);
     const entries = bootOf(state).nodes.find(({ node }) => node === ref.node)?.entries ?? [];

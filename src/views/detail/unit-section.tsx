@@ -38,6 +38,7 @@ import {
   wasStartJobDropped,
   withoutUnloadedUnits,
 } from '../../model/unit-state.ts';
+import { jobSummariesOf } from '../../state/job-summaries.ts';
 import { displayedData } from '../../state/state.ts';
 import { Field, Section } from '../parts/page.tsx';
 import { ItemsField, Note } from './fields.tsx';
@@ -233,6 +234,7 @@ const Faults = ({ instance, unit }: Omit<Props, 'snapshot'>) => {
 const UnitFields = ({ instance, unit, snapshot }: Props) => {
   const nowMs = useNow();
   const { memory, restarts, mainPid, triggers = [] } = unit;
+  const hasJobSection = jobSummariesOf(useCluster()).some(({ service }) => service === instance.service);
   const usage = isUp(unit) ? snapshot.usage?.find((one) => one.unit === unit.unit) : undefined;
   const usageItems = [
     ...(usage?.memory === undefined || memory ? [] : [formatSize(usage.memory)]),
@@ -258,7 +260,9 @@ const UnitFields = ({ instance, unit, snapshot }: Props) => {
           tone={isTriggerActive(trigger) ? 'plain' : 'down'}
         />
       ))}
-      <Field label="last run">{triggers.length > 0 && lastRunText(unit, snapshot, nowMs)}</Field>
+      <Field label="last run">
+        {triggers.length > 0 && !hasJobSection && lastRunText(unit, snapshot, nowMs)}
+      </Field>
       <Faults instance={instance} unit={unit} />
       <Field label="result" tone="down">
         {exitText(unit)}

@@ -8,7 +8,9 @@ import type { ClusterNode } from '../../model/inventory-schema.ts';
 import { formatAge, formatLatency } from '../../model/text/durations.ts';
 import { formatCpu, formatRate, formatShare, formatSize } from '../../model/text/quantities.ts';
 import { type DependencyNode, dependencyForest } from '../../model/topology/graph.ts';
+import { displayedCluster } from '../../state/derived.ts';
 import { measuredFigures, UNIT_FIGURES } from '../../state/figures.ts';
+import { jobSummariesOf } from '../../state/job-summaries.ts';
 import { type AppState, displayedData, type Figure, type Figures, treeFrame } from '../../state/state.ts';
 import { needsByServiceOf } from '../../state/tree/needs.ts';
 import { isUnnamedLevel } from '../../state/tree/rows.ts';
@@ -222,9 +224,12 @@ export const treeColumnsOf = (state: AppState, columns: number): TreeColumns => 
   const indentedServices = isByLevel
     ? topology.services.map(({ name }) => ({ name, depth: 1 }))
     : indentByDependency(dependencyForest(topology));
+  const jobs = jobSummariesOf(displayedCluster(state)).flatMap(({ name, isFolded }) =>
+    isFolded ? [] : { name, depth: 1 },
+  );
   const shape: TreeShape = {
     nodes: inventory.nodes.map(({ name }) => name),
-    nameColumns: nameColumnsOf(indentedServices, inventory.nodes),
+    nameColumns: nameColumnsOf([...indentedServices, ...jobs], inventory.nodes),
     needsColumns: Math.max(
       0,
       ...needsByServiceOf(state)

@@ -12,6 +12,7 @@ import { listNames } from '../../model/text/name-lists.ts';
 import { plural } from '../../model/text/phrases.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import { aggregateFigures, instanceFiguresOf } from '../../state/figures.ts';
+import type { JobSummary } from '../../state/job-summaries.ts';
 import { repeatsHeadline } from '../../state/said-once.ts';
 import { markOf, shownHealthOf, wordOf } from '../../state/shown-health.ts';
 import { type AppState, displayedData } from '../../state/state.ts';
@@ -24,6 +25,7 @@ import { Cell, Span, type SpanProps, Spans } from '../parts/text.tsx';
 import { width } from '../text.ts';
 import { displayedVerdict, instanceCell, isNodeDead } from '../verdict-labels.ts';
 import { NEEDS_GAP, type NodeCells, type TreeColumns, VERDICT_COLUMNS } from './columns.ts';
+import { JobCells, JobsHeading } from './job-cells.tsx';
 import { needsText } from './needs-text.ts';
 import {
   asideText,
@@ -229,12 +231,37 @@ const StepRow = ({ row }: { readonly row: Extract<TreeRow, { kind: 'step' }> }) 
   );
 };
 
+const JobRow = ({ row, job, columns }: RowProps<TreeRow> & { readonly job: JobSummary }) => {
+  const isMarked = useSelector(
+    ({ ui }) => row.kind === 'service' && row.folded && row.instances.some(({ id }) => ui.marks.has(id)),
+  );
+  return (
+    <>
+      <Name
+        branch={branchText(row, isMarked, useTheme())}
+        name={job.name}
+        isPlain={job.verdict === 'ok'}
+        width={columns.name}
+      />
+      <JobCells job={job} columns={columns} />
+    </>
+  );
+};
+
 const Content = ({ row, columns }: RowProps<TreeRow>): ReactElement => {
   switch (row.kind) {
     case 'level':
       return <Level level={row.level} isFolded={row.folded} />;
     case 'service':
-      return <Service row={row} columns={columns} />;
+      return row.job ? (
+        <JobRow row={row} job={row.job} columns={columns} />
+      ) : (
+        <Service row={row} columns={columns} />
+      );
+    case 'jobs':
+      return <JobsHeading columns={columns} />;
+    case 'job':
+      return <JobRow row={row} job={row.job} columns={columns} />;
     case 'instance':
       return <Instance row={row} columns={columns} />;
     case 'step':
@@ -250,7 +277,7 @@ export const TreeCells = memo(({ row, columns }: RowProps<TreeRow>) => (
       <Span tone="faint" width={row.depth > 0 ? columns.level : 0} text={levelNumberText(row)} />
       <Content row={row} columns={columns} />
     </Spans>
-    {columns.figures.length > 0 && (row.kind === 'service' || row.kind === 'instance') && (
+    {columns.figures.length > 0 && ((row.kind === 'service' && !row.job) || row.kind === 'instance') && (
       <UsageCells row={row} columns={columns} />
     )}
   </>

@@ -80,7 +80,7 @@ export const Tree = () => {
         <List
           items={rows}
           idOf={({ id }) => id}
-          isHeading={({ kind }) => kind === 'level'}
+          isHeading={({ kind }) => kind === 'level' || kind === 'jobs'}
           gutterOf={gutterOf}
           rows={listRows}
         >

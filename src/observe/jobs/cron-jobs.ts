@@ -1,0 +1,166 @@
+/** Joins the entries of a node's crontabs with the runs in cron's log. Times are by the node's clock. Pure. */
+
+import type { CrontabRejection, JobFacts } from '../../model/job-schema.ts';
+import { redactCommandLine } from '../../model/text/command-line.ts';
+import { sanitiseLine, sanitiseMessage } from '../../model/text/sanitise.ts';
+import type { Lines } from '../collect/parts.ts';
+import { type CronDaemon, type CronLog, jobKey, type LoggedJob } from './cron-log.ts';
+import { type CrontabEntry, isGuarded, lastDueTimes, outputPathOf, rangeErrorOf } from './crontab.ts';
+
+export type CronReading = {
+  readonly daemon: CronDaemon | undefined;
+  readonly entries: readonly CrontabEntry[];
+  /** By path: the last change of each crontab, and of their folders. */
+  readonly changes: ReadonlyMap<string, number>;
+  readonly packagedPaths: readonly string[];
+  readonly log: CronLog;
+  /** When both the crontabs and the log were last read, and the node's offset from UTC, ms. */
+  readonly readMs: number;
+  readonly zoneMs: number;
+};
+
+const NAME_CHARS = 40;
+const TEXT_CHARS = 200;
+const MAX_JOBS = 200;
+
+/** Parses lines of the form `SECONDS PATH`. */
+export const parseChanges = (lines: Lines): ReadonlyMap<string, number> =>
+  new Map(
+    lines.flatMap((line) => {
+      const [, seconds, path] = /^(\d{1,11}) (\/.*)$/u.exec(line) ?? [];
+      return path === undefined ? [] : [[path, Number(seconds) * 1000] as const];
+    }),
+  );
+
+const latestChange = ({ changes }: CronReading, prefix: string): number =>
+  Math.max(0, ...[...changes].flatMap(([path, atMs]) => (path.startsWith(prefix) ? atMs : [])));
+
+/** When a crontab last changed; undefined if it is gone. For that of an account, only its folder may be looked at. */
+const changeOf = (reading: CronReading, source: string): number | undefined =>
+  source.startsWith('/') ? reading.changes.get(source) : latestChange(reading, '/var/spool/');
+
+/** Debian's cron ignores names with a dot. Such a copy is usually meant to be ignored, unless it has one of these ends. */
+const MISNAMED = /^\/etc\/cron\.d\/.*\.(?:sh|cron|crontab|tab|conf|job)$/u;
+const hasDot = (source: string): boolean => /^\/etc\/cron\.d\/.*\./u.test(source);
+
+/** The crontabs of RPM packages, whose database is too slow to ask. */
+const RPM_CRONTAB = /^\/etc\/cron\.d\/(?:0hourly|dailyjobs|raid-check|sysstat)$/u;
+const RUNS_SYSTEM_FOLDER = /\brun-parts .*\/etc\/cron\.(?:hourly|daily|weekly|monthly|yearly)\b/u;
+
+const isPackaged = ({ source, command }: CrontabEntry, { packagedPaths }: CronReading): boolean =>
+  packagedPaths.includes(source) ||
+  RPM_CRONTAB.test(source) ||
+  (source === '/etc/crontab' && RUNS_SYSTEM_FOLDER.test(command));
+
+/** These commands only prepare the work, or run the program that follows them. */
+const PREPARATION = /^(?:cd|test|\[|command|which|sleep|\.|source|export|umask|pgrep|pidof|mountpoint)$/u;
+const WRAPPER =
+  /^(?:sudo|env|exec|nice|ionice|nohup|timeout|flock|chronic|(?:ba|da|z)?sh|python3?|php|perl|ruby|node)$/u;
+
+const baseName = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
+
+/** The name of the program that does the work of a redacted command. */
+const programOf = (command: string): string => {
+  const programs = command.split(/[;&|]+/u).flatMap((part) => {
+    const words = part.split(/[\s{}()'"]+/u).filter((word) => /^[\w./[][\w./+-]*$/u.test(word));
+    const [first = '', ...others] = words.map(baseName);
+    if (first === '' || PREPARATION.test(first)) return [];
+    if (first === 'run-parts') return others.at(-1) ?? first;
+    return [first, ...others].find((word) => !WRAPPER.test(word) && !/^\d|\.lock$/u.test(word)) ?? first;
+  });
+  return programs[0] ?? 'command';
+};
+
+/** cron starts a job within seconds, but reads a changed crontab only once a minute, ms. */
+const START_DELAY_MS = 90_000;
+const MINUTE_MS = 60_000;
+
+/** The last time at which the entry was due, if the log should have its start and does not. */
+const missedTimeOf = (entry: CrontabEntry, lastStartMs: number, reading: CronReading): number | undefined => {
+  const { daemon, log, readMs, zoneMs } = reading;
+  if (entry.isUntimed || !daemon?.isRunning || !daemon.logsStarts || log.fromMs === undefined)
+    return undefined;
+  const [dueMs, previousDueMs] = lastDueTimes(entry.schedule, readMs - START_DELAY_MS, zoneMs);
+  if (dueMs === undefined || previousDueMs === undefined) return undefined;
+  const expectedFromMs =
+    Math.max(log.fromMs, daemon.startedMs, changeOf(reading, entry.source) ?? readMs) + MINUTE_MS;
+  // Any start since the previous time counts, because summer time or a changed time zone shifts the runs.
+  return dueMs > expectedFromMs && lastStartMs < previousDueMs + MINUTE_MS ? dueMs : undefined;
+};
+
+const jobOf = ({ user, command: rawCommand, runs }: LoggedJob, missedMs?: number): JobFacts => {
+  const command = sanitiseMessage(redactCommandLine(rawCommand), TEXT_CHARS);
+  const path = outputPathOf(rawCommand);
+  return {
+    name: sanitiseLine(programOf(command), NAME_CHARS),
+    runs,
+    cron: {
+      user: sanitiseLine(user, NAME_CHARS),
+      command,
+      ...(isGuarded(rawCommand) && { isGuarded: true }),
+      ...(missedMs !== undefined && { missedMs }),
+      ...(path !== undefined && { output: { path } }),
+    },
+  };
+};
+
+const jobOfEntry = (entry: CrontabEntry, reading: CronReading): JobFacts | [] => {
+  const { source, schedule } = entry;
+  const { runs = [] } = reading.log.jobs.get(jobKey(entry.user, entry.command)) ?? {};
+  if (hasDot(source) && !MISNAMED.test(source) && !hasRunSinceChange(entry, reading)) return [];
+  const job = jobOf({ ...entry, runs }, missedTimeOf(entry, runs[0]?.atMs ?? 0, reading));
+  const isAloneInFile = reading.entries.every((other) => other === entry || other.source !== source);
+  return {
+    ...job,
+    ...(source.startsWith('/etc/cron.d/') &&
+      isAloneInFile && { name: sanitiseLine(baseName(source), NAME_CHARS) }),
+    source: sanitiseLine(source, TEXT_CHARS),
+    schedule: sanitiseLine(schedule, TEXT_CHARS),
+    ...(isPackaged(entry, reading) && { isPackaged: true }),
+  };
+};
+
+/** Whether the log proves that cron reads this entry, and not merely its copy in another file. */
+const hasRunSinceChange = (entry: CrontabEntry, reading: CronReading): boolean => {
+  const key = jobKey(entry.user, entry.command);
+  const hasCopy = reading.entries.some(
+    (other) => !hasDot(other.source) && jobKey(other.user, other.command) === key,
+  );
+  const lastStartMs = reading.log.jobs.get(key)?.runs[0]?.atMs ?? 0;
+  return !hasCopy && lastStartMs > (changeOf(reading, entry.source) ?? 0) + 1000;
+};
+
+/**
+ * The jobs in the crontabs, and those that only the log knows. One of the latter counts only if it has run since the
+ * last change of any crontab, because that change may have removed it.
+ */
+export const cronJobsOf = (reading: CronReading): readonly JobFacts[] => {
+  const keys = new Set(reading.entries.map(({ user, command }) => jobKey(user, command)));
+  // A change is dated to the second, so the run must be later by that much.
+  const changedMs = latestChange(reading, '/') + 1000;
+  const loggedOnly = [...reading.log.jobs].flatMap(([key, job]) =>
+    !keys.has(key) && (job.runs[0]?.atMs ?? 0) > changedMs ? jobOf(job) : [],
+  );
+  return [
+    ...reading.entries.slice(0, MAX_JOBS).flatMap((entry) => jobOfEntry(entry, reading)),
+    ...loggedOnly,
+  ].slice(0, MAX_JOBS);
+};
+
+/** One complaint for each crontab that the running daemon has rejected, and that has not changed since. */
+export const rejectionsOf = (reading: CronReading): readonly CrontabRejection[] => {
+  const logged = reading.log.rejections.filter(
+    ({ source, atMs }) =>
+      atMs >= Math.max(reading.daemon?.startedMs ?? 0, changeOf(reading, source) ?? Infinity),
+  );
+  // cron complains only when it loads a file, which may be longer ago than the journal reaches.
+  const evident = reading.entries.flatMap(({ source, schedule }) => {
+    const why = hasDot(source) ? undefined : rangeErrorOf(schedule);
+    return why === undefined ? [] : { source, why };
+  });
+  return [...Map.groupBy([...logged, ...evident], ({ source }) => source)].map(([source, [first]]) => ({
+    source: sanitiseLine(source, TEXT_CHARS),
+    why: sanitiseLine(first?.why ?? '', TEXT_CHARS),
+    atMs: changeOf(reading, source) ?? reading.readMs,
+  }));
+};
