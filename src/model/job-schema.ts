@@ -14,6 +14,9 @@ const runSchema = z.object({
   end: z
     .object({ result: z.string(), exitCode: z.number().optional(), execMainCode: z.number().optional() })
     .optional(),
+  /** For a failed run of a timer: its InvocationID, and the error that it has logged. */
+  invocation: z.string().optional(),
+  error: z.string().optional(),
   /** What has skipped the run, such as `ConditionPathExists=/mnt/usb`. */
   condition: z.string().optional(),
   /** For a timer: the boot id without dashes, and the time on the node's monotonic clock, ms. */

@@ -53,7 +53,7 @@ export const jobWord = ({ verdict, problem, runs: [last] }: JobState): string =>
   if (problem !== undefined) return problem.kind;
   if (verdict !== 'ok') return verdict;
   // A failure that is no problem is usually the false test with which a line of a crontab begins.
-  return last?.outcome === 'failed' ? 'ran' : (last?.outcome ?? 'no run');
+  return last?.outcome === 'failed' ? 'ran' : (last?.outcome ?? 'idle');
 };
 
 /** The reason for a problem, or the condition that has skipped the last run; usually empty. */

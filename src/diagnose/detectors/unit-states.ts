@@ -25,8 +25,8 @@ import {
   wasStartJobDropped,
 } from '../../model/unit-state.ts';
 import { waitObstacle } from '../follow-ups/start-type.ts';
-import { forgottenFailureMs } from '../jobs/last-result.ts';
-import { readFailureLog } from '../signals/log-errors.ts';
+import { forgottenFailure } from '../jobs/last-result.ts';
+import { type LogReader, readFailureLog } from '../signals/log-errors.ts';
 import { obstacleOn, surroundingsOf } from '../steps/obstacles.ts';
 import type { Proposal } from '../steps/proposal.ts';
 import { actionStep, manualStepOn, positionBefore, READ_LOG } from '../steps/proposal.ts';
@@ -116,6 +116,13 @@ const lateStartAdvice = (instance: InstanceState, { facts }: ClusterHealth): Tem
   return ({ instances }) => `${step} ${instances}`;
 };
 
+/** The log of a job's run in an earlier boot comes with the facts of that job. */
+const readFailedRunLog: LogReader = (subject, cluster) => {
+  const [instance] = instancesAmong(cluster, [subject]);
+  const log = instance && forgottenFailure(instance, cluster.facts)?.error;
+  return log === undefined ? readFailureLog(subject, cluster) : { log };
+};
+
 const STILL_STARTING = { verdict: 'starting', priority: 'starting' } as const;
 
 export const UNIT_DETECTORS: readonly Detector[] = [
@@ -174,9 +181,9 @@ export const UNIT_DETECTORS: readonly Detector[] = [
       // SIGTERM is a request to stop, so the detector `stopped` reports that exit.
       if (unit === undefined || exitedOnSignal('SIGTERM', unit)) return false;
       if (!isFailing(unit) && innerReason?.kind !== 'failed') return false;
-      return wasKilled(unit) ? { variant: 'killed' } : { brokeAtMs: forgottenFailureMs(instance, facts) };
+      return wasKilled(unit) ? { variant: 'killed' } : { brokeAtMs: forgottenFailure(instance, facts)?.atMs };
     },
-    inspect: readFailureLog,
+    inspect: readFailedRunLog,
     steps: rerunFailed,
   }),
   instanceDetector({

@@ -39,7 +39,8 @@ export type JobState = JobFacts & {
   readonly problem: JobProblem | undefined;
 };
 
-const failureText = ({ end }: Pick<JobRun, 'end'>): string => resultText(end ?? { result: '' });
+const failureText = ({ end, error }: Pick<JobRun, 'end' | 'error'>): string =>
+  [end && resultText(end), error].filter(Boolean).join(': ');
 
 const problemOfInstance = ({ verdict, reason }: InstanceState): JobProblem | undefined => {
   if (verdict === 'ok' || verdict === 'unknown' || reason?.kind === 'warning') return undefined;
@@ -101,7 +102,7 @@ const cronProblem = (job: JobFacts, place: Place): JobProblem | undefined => {
     return { kind: 'rejected', why: rejection.why, atMs: rejection.atMs, isReported: true };
   const failure = cronFailure(job);
   if (failure !== undefined || output?.error !== undefined) {
-    const why = [failure && failureText(failure), output?.error].filter(Boolean).join(': ');
+    const why = failureText({ end: failure?.end, error: output?.error });
     return { kind: 'failed', why, atMs: lastRun?.atMs };
   }
   if (job.isPackaged) return undefined;

@@ -70,13 +70,13 @@ export const failedTimerJobsOn = (facts: ClusterFacts, node: NodeName): readonly
 const jobOfUnit = (jobs: readonly JobFacts[], { unit, id = unit }: UnitFacts): JobFacts | undefined =>
   jobs.find(({ timer }) => timer?.unit === id);
 
-/** When the run failed that only the journal remembers, by our clock; undefined for any other instance. */
-export const forgottenFailureMs = (
+/** The failed run that only the journal remembers; undefined for any other instance. */
+export const forgottenFailure = (
   { node, unit, conditions }: InstanceState,
   facts: ClusterFacts,
-): number | undefined => {
+): JobRun | undefined => {
   const job = conditions.lastRun && unit && jobOfUnit(failedTimerJobsOn(facts, node), unit);
-  return job && lastEndedRun(job.runs)?.atMs;
+  return job && lastEndedRun(job.runs);
 };
 
 /** A timer's job is down from a failed run until a later one succeeds. */

@@ -88,8 +88,10 @@ const missedTimeOf = (entry: CrontabEntry, lastStartMs: number, reading: CronRea
   return dueMs > expectedFromMs && lastStartMs < previousDueMs + MINUTE_MS ? dueMs : undefined;
 };
 
+const COMMENT = /\s#[^'"]*$/u;
+
 const jobOf = ({ user, command: rawCommand, runs }: LoggedJob, missedMs?: number): JobFacts => {
-  const command = sanitiseMessage(redactCommandLine(rawCommand), TEXT_CHARS);
+  const command = sanitiseMessage(redactCommandLine(rawCommand.replace(COMMENT, '')), TEXT_CHARS);
   const path = outputPathOf(rawCommand);
   return {
     name: sanitiseLine(programOf(command), NAME_CHARS),

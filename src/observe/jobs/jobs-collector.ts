@@ -12,6 +12,7 @@ import { SCRIPT_TIMEOUT_MS } from '../collect/scripts.ts';
 import { type CronReading, cronJobsOf, parseChanges, rejectionsOf } from './cron-jobs.ts';
 import { type CronLog, crontabOf, jobKey, parseCronLog, parseDaemon } from './cron-log.ts';
 import { type CrontabEntry, parseCrontab, parseCrontabs } from './crontab.ts';
+import { type RunErrors, withRunErrors } from './failed-runs.ts';
 import { type OutputCache, withOutputs } from './output.ts';
 import { withNewRuns } from './runs.ts';
 import { type JobsAnswer, jobsCommand, MORE_ENTRIES, parseJobsAnswer, type Subject } from './script.ts';
@@ -45,6 +46,7 @@ type State = {
   /** The account's own crontab, and the last change of its folder when it was read. */
   own?: { readonly entries: readonly CrontabEntry[]; readonly version: string };
   readonly outputs: OutputCache;
+  readonly runErrors: RunErrors;
   result?: NodeJobs;
 };
 
@@ -110,7 +112,7 @@ const sinceOf = (scheduler: Scheduler, { clock }: CollectorRun, { readings, cron
 
 const updateTimers = async (run: CollectorRun, state: State, { sections }: JobsAnswer, sinceMs: number) => {
   const timers = parseTimers(sections.timers ?? []);
-  const units = timers.flatMap(({ timer }) => timer?.unit ?? []);
+  const units = timers.map(({ timer }) => timer.unit);
   const runs = parseTimerRuns(sections.runs ?? []);
   // The runs of a rare job are missing if those of a frequent one have filled the answer, or if its timer is new.
   const isFirst = state.readings.timers === undefined;
@@ -185,17 +187,18 @@ const byOurClock = ({ runs, cron, ...job }: JobFacts, skewMs: number): JobFacts 
   }),
 });
 
-const resultOf = async ({ shell }: CollectorRun, state: State): Promise<NodeJobs> => {
+const resultOf = async (run: CollectorRun, state: State): Promise<NodeJobs> => {
   const { timers, timerRuns, skewMs } = state;
   // The package systemd-cron replaces the daemon, and turns each line of a crontab into a timer.
   const isReplaced = !state.cron?.daemon?.isRunning && timers.some(({ name }) => name.startsWith('cron-'));
   const cron = isReplaced ? undefined : state.cron;
-  const jobs = [
-    ...timers.map((job): JobFacts => ({ ...job, runs: timerRuns.get(job.timer?.unit ?? '') ?? [] })),
-    ...(await withOutputs(shell, cron ? cronJobsOf(cron) : [], state.outputs)),
-  ];
+  const timerJobs = timers.map((job): JobFacts => ({ ...job, runs: timerRuns.get(job.timer.unit) ?? [] }));
+  const jobs = await Promise.all([
+    withRunErrors(run, timerJobs, state.runErrors),
+    withOutputs(run.shell, cron ? cronJobsOf(cron) : [], state.outputs),
+  ]);
   return {
-    jobs: jobs.map((job) => byOurClock(job, skewMs)),
+    jobs: jobs.flat().map((job) => byOurClock(job, skewMs)),
     rejections: (cron ? rejectionsOf(cron) : []).map((one) => ({ ...one, atMs: one.atMs - skewMs })),
     ...(cron?.daemon && { daemon: { unit: cron.daemon.unit, isRunning: cron.daemon.isRunning } }),
   };
@@ -226,6 +229,7 @@ export const jobsCollector = defineCollector({
     skewMs: 0,
     timers: [],
     timerRuns: new Map(),
+    runErrors: new Map(),
     outputs: { files: new Map(), readAfterMs: new Map() },
   }),
   read: async (run, state) => {

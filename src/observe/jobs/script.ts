@@ -91,7 +91,7 @@ export const JOBS_SCRIPT = asOneLine(String.raw`
   esac; done;
   set -f; echo ${marker('runs')};
   [ -z "$units" ] || journalctl -q --reverse --output=json --lines=${MAX_TIMER_ENTRIES} "--since=@$since"
-    --output-fields=UNIT,MESSAGE,MESSAGE_ID,JOB_RESULT _PID=1 ${ID_MATCHES.join(' ')} $units |
+    --output-fields=UNIT,MESSAGE,MESSAGE_ID,JOB_RESULT,INVOCATION_ID _PID=1 ${ID_MATCHES.join(' ')} $units |
     LC_ALL=C awk '${TIMER_LOG_PROGRAM}';
   echo ${marker('end')}`);
 

@@ -35,7 +35,7 @@ const scheduleOf = (lines: Lines): string => {
   return sanitiseLine((repeating.length > 0 ? repeating : once).join(', '), TEXT_CHARS);
 };
 
-export type TimerJob = Omit<JobFacts, 'runs'> & Required<Pick<JobFacts, 'timer'>>;
+export type TimerJob = Omit<JobFacts, 'runs'> & { readonly timer: NonNullable<JobFacts['timer']> };
 
 const timerJobOf = (lines: Lines): TimerJob | [] => {
   const {
@@ -62,10 +62,10 @@ const timerJobOf = (lines: Lines): TimerJob | [] => {
 export const parseTimers = (lines: Lines): readonly TimerJob[] => {
   const byUnit = Map.groupBy(
     blocksIn(lines).flatMap(timerJobOf).slice(0, MAX_TIMERS),
-    ({ timer }) => timer?.unit,
+    ({ timer }) => timer.unit,
   );
   return [...byUnit.values()].flatMap((timers) => {
-    const job = timers.find(({ timer }) => !timer?.isStopped) ?? timers[0];
+    const job = timers.find(({ timer }) => !timer.isStopped) ?? timers[0];
     return job ? { ...job, schedule: timers.map(({ schedule }) => schedule).join(', ') } : [];
   });
 };
@@ -96,7 +96,7 @@ const failureOf = ({ message, atUs }: Entry, entries: readonly Entry[]): JobRun[
     : { result, exitCode: Number(status), execMainCode: EXIT_HOW[how] };
 };
 
-type Outcome = Pick<JobRun, 'outcome' | 'end' | 'condition'>;
+type Outcome = Pick<JobRun, 'outcome' | 'end' | 'condition' | 'invocation'>;
 
 const outcomeOfStart = (message: string): Outcome => {
   if (!SKIPPED.test(message)) return { outcome: message.startsWith('Finished ') ? 'ok' : 'running' };
@@ -105,12 +105,13 @@ const outcomeOfStart = (message: string): Outcome => {
 };
 
 const outcomeOf = (entry: Entry, entries: readonly Entry[]): Outcome | undefined => {
-  const { JOB_RESULT: result } = entry.fields;
+  const { JOB_RESULT: result, INVOCATION_ID: id } = entry.fields;
+  const invocation = /^[0-9a-f]{32}$/u.exec(`${id}`)?.[0];
   switch (entry.id) {
     case MESSAGE_IDS.succeeded:
       return { outcome: 'ok' };
     case MESSAGE_IDS.failed:
-      return { outcome: 'failed', end: failureOf(entry, entries) };
+      return { outcome: 'failed', end: failureOf(entry, entries), ...(invocation && { invocation }) };
     case MESSAGE_IDS.startDone:
       return outcomeOfStart(entry.message);
     case MESSAGE_IDS.startFailed:

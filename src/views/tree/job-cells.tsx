@@ -15,8 +15,8 @@ import { toneOf } from './tree-text.ts';
 
 /** Each width includes the gap after the column. */
 const WIDTHS = { state: 11, schedule: 15, wideSchedule: 22, lastRun: 12, lastSuccess: 13 };
-/** The cursor and the right margin. */
-const MARGINS = 2;
+/** The cursor, the gap after the name, and the right margin. */
+const MARGINS = 3;
 const NOTE_COLUMNS_BEFORE_WIDE_SCHEDULE = 40;
 
 const useJobColumns = ({ level, name }: TreeColumns) => {
@@ -35,7 +35,7 @@ export const JobsHeading = ({ columns }: { readonly columns: TreeColumns }) => {
   const { state, schedule, lastRun, lastSuccess } = useJobColumns(columns);
   return (
     <>
-      <Span tone="column" width={columns.level + columns.name + state} text="JOBS" />
+      <Span tone="column" width={columns.level + columns.name + 1 + state} text="JOBS" />
       <Span tone="column" width={schedule} text="SCHEDULE" />
       <Span tone="column" width={lastRun} text="LAST RUN" />
       <Span tone="column" width={lastSuccess} text="LAST SUCCESS" />
