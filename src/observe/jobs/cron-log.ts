@@ -55,6 +55,8 @@ export type CronLog = {
   readonly jobs: ReadonlyMap<string, LoggedJob>;
   /** The most specific complaint about a file comes first. */
   readonly rejections: readonly LoggedRejection[];
+  /** The log has lines that are not about a run, such as those of a start of the daemon or a changed crontab. */
+  readonly hasRemarks?: boolean;
   /** The accounts whose crontab was replaced. */
   readonly editedAccounts: readonly string[];
   /** The time of the oldest line that shows that the journal stores cron's ordinary lines. */
@@ -93,8 +95,7 @@ const endOf = (text: string): JobRun['end'] => {
   const [, status, signal] = STATUS.exec(text) ?? [];
   if (status !== undefined)
     return { result: 'exit-code', exitCode: Number(status), execMainCode: CLD_EXITED };
-  if (signal !== undefined) return { result: 'signal', exitCode: Number(signal), execMainCode: CLD_KILLED };
-  return { result: 'no home directory' };
+  return { result: 'signal', exitCode: Number(signal ?? 0), execMainCode: CLD_KILLED };
 };
 
 /** A run that began this shortly before the reading may be missing from the list of processes, ms. */
@@ -136,5 +137,11 @@ export const parseCronLog = (texts: Lines, nowMs: number, daemon: CronDaemon | u
     }),
   );
   const editedAccounts = edit.flatMap(({ text }) => /\((\S+)\)$/u.exec(text)?.[1] ?? []);
-  return { jobs, rejections, editedAccounts, fromMs: oldest[0]?.atMs };
+  return {
+    jobs,
+    rejections,
+    editedAccounts,
+    hasRemarks: other.length + edit.length > 0,
+    fromMs: oldest[0]?.atMs,
+  };
 };

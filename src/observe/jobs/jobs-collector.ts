@@ -6,7 +6,7 @@
 import type { JobFacts, JobRun, NodeJobs } from '../../model/job-schema.ts';
 import type { NodeUnits } from '../../model/observation.ts';
 import type { UnitName } from '../../model/topology.ts';
-import { isSystemStopping } from '../../model/unit-state.ts';
+import { isSystemStopping, isUp } from '../../model/unit-state.ts';
 import { type CollectorRun, defineCollector } from '../collect/collector.ts';
 import { SCRIPT_TIMEOUT_MS } from '../collect/scripts.ts';
 import { type CronReading, cronJobsOf, parseChanges, rejectionsOf } from './cron-jobs.ts';
@@ -22,8 +22,11 @@ import { parseTimerRuns, parseTimers, type TimerJob } from './timers.ts';
 const PAST_MS = 40 * 86_400_000;
 /** A reading overlaps the one before it, because the journal stores an entry with a delay, ms. */
 const OVERLAP_MS = 10_000;
-/** A subject is read again after this time if it has news, if one of its jobs has a problem, and in any case, ms. */
-const PAUSE_MS = { news: 55_000, problem: 10_000, quiet: 600_000 };
+/**
+ * A scheduler is read again after this time, ms: if it has `news`, if it has news and a `problem`, while it has a problem
+ * or a run that no feed will report (`awaited`), and in any case (`quiet`).
+ */
+const PAUSE_MS = { news: 30_000, problem: 10_000, awaited: 55_000, quiet: 600_000 };
 /** A job that cron has just started may end at once, so its log is read only after this time, ms. */
 const SETTLE_MS = 2000;
 /** A smaller error in the offset of the node's clock is kept, because a change makes every result a new one, ms. */
@@ -43,6 +46,8 @@ type State = {
   timers: readonly TimerJob[];
   timerRuns: ReadonlyMap<UnitName, readonly JobRun[]>;
   cron?: CronReading;
+  /** When the crontabs were last read, by the node's wall clock. */
+  crontabsReadMs: number;
   /** The account's own crontab, and the last change of its folder when it was read. */
   own?: { readonly entries: readonly CrontabEntry[]; readonly version: string };
   readonly outputs: OutputCache;
@@ -77,14 +82,18 @@ const hasTrouble = ({ runs: [last], timer, cron }: JobFacts): boolean =>
   ['failed', 'skipped'].includes(last?.outcome ?? '') ||
   Boolean(timer?.isStopped ?? cron?.missedMs ?? cron?.output?.error);
 
+const hasCronProblem = ({ result }: State): boolean =>
+  result !== undefined &&
+  (result.rejections.length > 0 || result.jobs.some((job) => job.cron && !job.isPackaged && hasTrouble(job)));
+
 const isDue = (scheduler: Scheduler, run: CollectorRun, snapshot: NodeUnits, state: State): boolean => {
   const { clock } = run;
   const last = state.readings[scheduler];
   if (last === undefined) return true;
   const ageMs = clock.monotonic() - last.atMs;
-  const { jobs = [], rejections = [] } = state.result ?? {};
+  const { jobs = [] } = state.result ?? {};
   const ownJobs = jobs.filter((job) => !job.isPackaged && (scheduler === 'cron' ? job.cron : job.timer));
-  const hasProblem = ownJobs.some(hasTrouble) || (scheduler === 'cron' && rejections.length > 0);
+  const hasProblem = scheduler === 'cron' ? hasCronProblem(state) : ownJobs.some(hasTrouble);
   if (newsOf(scheduler, run, snapshot) !== last.news) {
     const isSettled = scheduler === 'timers' || clock.now() + state.skewMs - lastCronLineMs(run) >= SETTLE_MS;
     // A log that never rests must not put the reading off for good.
@@ -94,7 +103,7 @@ const isDue = (scheduler: Scheduler, run: CollectorRun, snapshot: NodeUnits, sta
   // No feed reports the repair of a crontab, or the end of a run that succeeds.
   const awaitsChange =
     hasProblem || (scheduler === 'cron' && ownJobs.some(({ runs }) => runs[0]?.outcome === 'running'));
-  return ageMs >= (awaitsChange ? PAUSE_MS.news : PAUSE_MS.quiet);
+  return ageMs >= (awaitsChange ? PAUSE_MS.awaited : PAUSE_MS.quiet);
 };
 
 const ask = async (run: CollectorRun, sinceMs: number, words: readonly string[]) =>
@@ -104,8 +113,8 @@ const ask = async (run: CollectorRun, sinceMs: number, words: readonly string[])
 const sinceOf = (scheduler: Scheduler, { clock }: CollectorRun, { readings, cron }: State): number => {
   const { nodeMs = clock.now() - PAST_MS } = readings[scheduler] ?? {};
   // A run that was under way is read again, together with its end.
-  const openStarts = [...(scheduler === 'cron' ? (cron?.log.jobs.values() ?? []) : [])].flatMap(
-    ({ runs: [last] }) => (last?.outcome === 'running' ? last.atMs : []),
+  const openStarts = [...(scheduler === 'cron' ? (cron?.log.jobs.values() ?? []) : [])].flatMap(({ runs }) =>
+    runs.flatMap(({ outcome, atMs }) => (outcome === 'running' ? atMs : [])),
   );
   return Math.floor((Math.min(nodeMs, ...openStarts) - OVERLAP_MS) / 1000) * 1000;
 };
@@ -123,10 +132,11 @@ const updateTimers = async (run: CollectorRun, state: State, { sections }: JobsA
   const olderRuns = parseTimerRuns(older?.sections.runs ?? []);
   state.timers = timers;
   state.timerRuns = new Map(
-    units.map((unit) => [
-      unit,
-      withNewRuns(state.timerRuns.get(unit), olderRuns.get(unit) ?? runs.get(unit), sinceMs),
-    ]),
+    units.map((unit) => {
+      const merged = withNewRuns(state.timerRuns.get(unit), olderRuns.get(unit) ?? runs.get(unit), sinceMs);
+      // A unit runs only once at a time.
+      return [unit, merged.filter(({ outcome }, index) => index === 0 || outcome !== 'running')];
+    }),
   );
 };
 
@@ -163,7 +173,7 @@ const readOwnCrontab = async (run: CollectorRun, state: State, account: string, 
   return state.own?.entries ?? [];
 };
 
-const updateCron = async (run: CollectorRun, state: State, answer: JobsAnswer, sinceMs: number) => {
+const updateCrontabs = async (run: CollectorRun, state: State, answer: JobsAnswer, sinceMs: number) => {
   const { sections, nowMs, zoneMs, account } = answer;
   const daemon = parseDaemon(sections.daemon ?? [], sections.processes ?? []);
   const reading: CronReading = {
@@ -177,6 +187,30 @@ const updateCron = async (run: CollectorRun, state: State, answer: JobsAnswer, s
   };
   const ownEntries = await readOwnCrontab(run, state, account, reading);
   state.cron = { ...reading, entries: [...reading.entries, ...ownEntries] };
+  state.crontabsReadMs = nowMs;
+};
+
+/** The known crontabs with the new lines of the log; undefined if these may mean that a crontab or cron has changed. */
+const withRoutineLines = (
+  known: CronReading,
+  { sections, nowMs }: JobsAnswer,
+  sinceMs: number,
+): CronReading | undefined => {
+  const log = parseCronLog(sections.cron ?? [], nowMs, known.daemon);
+  const reading = { ...known, log: mergeLogs(known.log, log, sinceMs), readMs: nowMs };
+  const isRoutine =
+    !log.hasRemarks &&
+    new Set(log.jobs.keys()).isSubsetOf(known.log.jobs) &&
+    !cronJobsOf(reading).some((job) => !job.isPackaged && hasTrouble(job));
+  return isRoutine ? reading : undefined;
+};
+
+const updateCron = async (run: CollectorRun, state: State, answer: JobsAnswer, sinceMs: number) => {
+  if (answer.sections.crontabs !== undefined) return updateCrontabs(run, state, answer, sinceMs);
+  const reading = state.cron && withRoutineLines(state.cron, answer, sinceMs);
+  const fullAnswer = reading ? undefined : await ask(run, sinceMs, ['crontabs', 'packages', 'cron']);
+  if (fullAnswer !== undefined) return updateCrontabs(run, state, fullAnswer, sinceMs);
+  state.cron = reading ?? state.cron;
 };
 
 const byOurClock = ({ runs, cron, ...job }: JobFacts, skewMs: number): JobFacts => ({
@@ -204,16 +238,15 @@ const resultOf = async (run: CollectorRun, state: State): Promise<NodeJobs> => {
   };
 };
 
-/** The list of packaged crontabs is costly, and changes only with the folder of crontabs. */
-const subjectsOf = (
-  scheduler: Scheduler,
-  { clock }: CollectorRun,
-  { cron, skewMs }: State,
-): readonly Subject[] => {
-  if (scheduler === 'timers') return ['timers'];
-  const mayHaveNewPackage =
-    clock.now() + skewMs - (cron?.changes.get('/etc/cron.d') ?? 0) < 2 * PAUSE_MS.quiet;
-  return cron === undefined || mayHaveNewPackage ? ['crontabs', 'packages', 'cron'] : ['crontabs', 'cron'];
+/** cron's log alone needs half the processes. The costly list of packaged crontabs changes only with their folder. */
+const cronSubjects = ({ clock, snapshot }: CollectorRun, state: State): readonly Subject[] => {
+  const { cron, crontabsReadMs, skewMs } = state;
+  const nodeNowMs = clock.now() + skewMs;
+  const isDaemonDown =
+    !cron?.daemon?.isRunning || snapshot?.units.some((unit) => CRON_UNIT.test(unit.unit) && !isUp(unit));
+  if (!isDaemonDown && !hasCronProblem(state) && nodeNowMs - crontabsReadMs < PAUSE_MS.quiet) return ['cron'];
+  const mayHaveNewPackage = nodeNowMs - (cron?.changes.get('/etc/cron.d') ?? nodeNowMs) < 2 * PAUSE_MS.quiet;
+  return mayHaveNewPackage ? ['crontabs', 'packages', 'cron'] : ['crontabs', 'cron'];
 };
 
 export const jobsCollector = defineCollector({
@@ -227,6 +260,7 @@ export const jobsCollector = defineCollector({
   newState: (): State => ({
     readings: {},
     skewMs: 0,
+    crontabsReadMs: 0,
     timers: [],
     timerRuns: new Map(),
     runErrors: new Map(),
@@ -241,13 +275,14 @@ export const jobsCollector = defineCollector({
       (scheduler) => boot !== state.boot || isDue(scheduler, run, snapshot, state),
     );
     if (due.length === 0) return state.result;
+    if (boot !== state.boot) state.crontabsReadMs = 0;
     const news = due.map((scheduler) => [scheduler, newsOf(scheduler, run, snapshot)] as const);
     const sinceMs = Math.min(...due.map((scheduler) => sinceOf(scheduler, run, state)));
     const sentMs = clock.now();
     const answer = await ask(
       run,
       sinceMs,
-      due.flatMap((scheduler) => subjectsOf(scheduler, run, state)),
+      due.flatMap((scheduler) => (scheduler === 'cron' ? cronSubjects(run, state) : 'timers')),
     );
     if (answer !== undefined) {
       const ourMs = answer.nowMs - state.skewMs;

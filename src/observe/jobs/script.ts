@@ -26,8 +26,8 @@ export const MESSAGE_IDS = {
 const JOB_LINE = `'^[[:space:]]*(-?[0-9*@]|CRON_TZ|RANDOM_DELAY)'`;
 
 /**
- * Reads the list of processes, and then cron's log, the newest line first. For each command, it prints the last two
- * failures and the last two other starts, each with `alive` if its process exists. Any account may log as `crontab`.
+ * Reads the list of processes, and then cron's log, the newest line first. For each command, it prints the last three
+ * failures and the last three other starts, each with `alive` if its process exists. Any account may log as `crontab`.
  */
 const CRON_LOG_PROGRAM = String.raw`
   NR == 1 { for (i = 1; i <= NF; i++) alive[substr($i, 7)] = 1; next }
@@ -36,13 +36,12 @@ const CRON_LOG_PROGRAM = String.raw`
   $3 ~ /^crontab\[/ { if ($5 == "REPLACE" && !seen[text]++) print "edit", $1, pid, text; next }
   $3 !~ /^(\/.*\/)?(CROND?|crond?)\[/ { next }
   $5 == "CMD" || $5 == "INFO" || $5 == "STARTUP" { oldest = $1 }
-  $5 == "END" || $5 == "CMDEND" || $5 == "CMDOUT" || $5 == "INFO" || $5 == "info" { next }
+  $5 == "END" || $5 == "CMDEND" || $5 == "CMDOUT" || $5 == "MAIL" || $5 == "info" { next }
   $6 == "(grandchild" { failure[substr($7, 2)] = $1 " " substr($7, 2) " " text; next }
-  $5 == "ERROR" && $6 == "chdir" { failure[pid] = $1 " " pid " " text; next }
   $5 != "CMD" { if (!seen[text]++ && others++ < 200) print "other", $1, pid, text; next }
   $6 ~ /^\(\[[0-9]+\]$/ { pid = $6; gsub(/[^0-9]/, "", pid); sub(/\[[0-9]+\] /, "", text); }
   { failed = (pid in failure); }
-  count[failed text]++ < 2 && starts++ < 1000 {
+  count[failed text]++ < 3 && starts++ < 1000 {
     print ((pid in alive) ? "alive" : "start"), $1, pid, text;
     if (failed) print "failure", failure[pid];
   }

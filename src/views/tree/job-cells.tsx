@@ -14,7 +14,7 @@ import type { TreeColumns } from './columns.ts';
 import { toneOf } from './tree-text.ts';
 
 /** Each width includes the gap after the column. */
-const WIDTHS = { state: 11, schedule: 15, wideSchedule: 22, lastRun: 12, lastSuccess: 13 };
+const WIDTHS = { state: 11, schedule: 14, wideSchedule: 22, lastRun: 11, lastSuccess: 13 };
 /** The cursor, the gap after the name, and the right margin. */
 const MARGINS = 3;
 const NOTE_COLUMNS_BEFORE_WIDE_SCHEDULE = 40;
