@@ -41,6 +41,7 @@ const detectionOf = (jobs: readonly JobState[], { predicates, label, advice }: W
       ...[...nodes].map(nodeSubject),
     ],
     subjectLabel: listNames(names),
+    variant: first.key,
     why: `${listNames(names)} ${predicate}: ${why}`,
     reason: { kind: 'warning', text: `${label}: ${why}`, label },
     sinceMs: atMs,
@@ -80,6 +81,7 @@ const rejectedCrontabs = ({ facts, nodes }: ClusterHealth): readonly Detection[]
       ({ source, why, atMs }): Detection => ({
         subjects: group.map(({ node }) => nodeSubject(node)),
         subjectLabel: source,
+        variant: source,
         why: `cron rejects ${source}: ${why}`,
         sinceMs: atMs,
         summary: ({ place }) => `cron rejects ${source} on ${place}: ${why}.`,

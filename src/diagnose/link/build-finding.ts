@@ -145,11 +145,14 @@ const commonExplanation = (group: readonly Detection[]) => {
 };
 
 const idOf = (
-  { detector: { kind }, episodeKind }: Detected,
+  { detector: { kind, isAboutJob }, episodeKind }: Detected,
   { subjects }: Extent,
   location: string,
 ): string =>
-  subjects.length === 0 ? `${kind}:${location}` : causeId({ kind: episodeKind ?? kind, subjects });
+  // The jobs of a node have the same subject.
+  subjects.length === 0 || isAboutJob
+    ? `${kind}:${location}`
+    : causeId({ kind: episodeKind ?? kind, subjects });
 
 const adviceOf = (
   { advice, adviceReason }: Detection,

@@ -98,9 +98,6 @@ const endOf = (text: string): JobRun['end'] => {
   return { result: 'signal', exitCode: Number(signal ?? 0), execMainCode: CLD_KILLED };
 };
 
-/** A run that began this shortly before the reading may be missing from the list of processes, ms. */
-const JUST_STARTED_MS = 1000;
-
 /** `next` is the line after the start, which is its failure if it has one. */
 const runOf = (
   start: Line,
@@ -112,7 +109,8 @@ const runOf = (
   if (next?.kind === 'failure') return { atMs, outcome: 'failed', end: endOf(next.text) };
   // An earlier daemon may have had other options, and its process ids belong to other programs by now.
   if (atMs < (daemon?.startedMs ?? 0)) return { atMs, outcome: 'ran' };
-  if (kind === 'alive' || atMs > nowMs - JUST_STARTED_MS) return { atMs, outcome: 'running' };
+  // A run that began during the reading may be missing from the list of processes.
+  if (kind === 'alive' || atMs >= nowMs) return { atMs, outcome: 'running' };
   return { atMs, outcome: daemon?.logsFailures ? 'ok' : 'ran' };
 };
 

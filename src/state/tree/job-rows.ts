@@ -1,6 +1,8 @@
 /** Selects the scheduled jobs that have rows in the tree. Pure. */
 
+import { detectorOf } from '../../diagnose/detectors/list.ts';
 import type { Cluster } from '../../model/cluster.ts';
+import type { Finding } from '../../model/finding.ts';
 import type { Service } from '../../model/topology.ts';
 import { type JobSummary, jobSummariesOf, jobText } from '../job-summaries.ts';
 import { filterOf } from './filter.ts';
@@ -20,3 +22,8 @@ export const unwatchedJobs = (
     .filter(({ service, isFolded }) => service === undefined && isFolded === areFolded)
     .filter((job) => matches?.(jobText(job, cluster.atMs)) ?? true);
 };
+
+/** A finding about jobs has the key of its first job as its `variant`, or else the crontab that cron rejects. */
+export const isFindingAbout = ({ shown: { key, source, problem } }: JobSummary, finding: Finding): boolean =>
+  detectorOf(finding).isAboutJob === true &&
+  finding.variant === (problem?.kind === 'rejected' ? source : key);

@@ -31,7 +31,7 @@ import type { Topology } from '../../model/topology-schema.ts';
 import { isRemoved } from '../../model/unit-state.ts';
 import { JOBS_HEADING_ID, type JobSummary } from '../job-summaries.ts';
 import { type Filter, filterOf } from './filter.ts';
-import { jobOfService, unwatchedJobs } from './job-rows.ts';
+import { isFindingAbout, jobOfService, unwatchedJobs } from './job-rows.ts';
 import { nextJumpTarget } from './jump-targets.ts';
 
 /** One column of a tree's guide lines, left to right: `├─`, `└─`, `│`, nothing, `┬─` or `──`. */
@@ -439,7 +439,7 @@ const rowVerdict = (row: TreeRow): Verdict | undefined => {
 const isCauseRow = (row: TreeRow, causes: readonly Finding[]): boolean =>
   causes.some((cause) => {
     if (row.kind === 'service') return cause.services.includes(row.state.name);
-    if (row.kind === 'job') return detectorOf(cause).isAboutJob === true && row.job.verdict === 'degraded';
+    if (row.kind === 'job') return isFindingAbout(row.job, cause);
     if (row.kind === 'level')
       return row.folded && cause.services.some((name) => row.level.services.includes(name));
     return cause.subjects.some((subject) => row.id === `${subject.kind}:${subjectName(subject)}`);

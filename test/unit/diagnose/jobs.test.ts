@@ -1,0 +1,179 @@
+/** Tests the verdicts, findings and rows of scheduled jobs, on the answers of real nodes. */
+
+import { describe, expect, it } from 'vitest';
+import { jobsJson, jobTable } from '../../../src/commands/status/jobs.ts';
+import type { Cluster } from '../../../src/model/cluster.ts';
+import type { NodeUnits, Observation, UnitFacts } from '../../../src/model/observation.ts';
+import { causeRow, treeRows } from '../../../src/state/tree/rows.ts';
+import { jobsFixture, jobsIn, timeOf } from '../../helpers/jobs.ts';
+import { topologyFromYaml } from './shop.ts';
+import {
+  evaluateWorld,
+  makeUnit,
+  NODE_CLOCK_MS,
+  nodeName,
+  withObservations,
+  worldWithTopology,
+} from './world.ts';
+
+const AFTER_REBOOT = jobsFixture('debian-13-after-reboot');
+const FAILING_CRON = jobsFixture('debian-12-with-failures');
+const TIMERS = jobsFixture('timers');
+const FAILED_BOOT = 'b6d0b83c400f4b6e81003c0365559b13';
+
+const WAITING = {
+  active: 'inactive',
+  sub: 'dead',
+  type: 'oneshot',
+  triggers: [{ unit: 'backup.timer', active: 'active' }],
+};
+
+type Options = { readonly backup?: Partial<UnitFacts>; readonly snapshot?: Partial<NodeUnits> };
+
+/** A cluster with one node for each answer. With `backup`, that unit is watched. */
+const clusterOf = async (
+  answers: readonly string[],
+  { backup, snapshot }: Options = {},
+): Promise<Cluster> => {
+  const names = backup ? ['web', 'backup'] : ['web'];
+  const topology = topologyFromYaml(
+    `name: host\nservices: [${names.map((name) => `{ name: ${name}, unit: ${name}.service }`)}]`,
+  );
+  const nowMs = timeOf(answers[0] ?? '');
+  const units = [makeUnit('web'), ...(backup ? [makeUnit('backup', { ...WAITING, ...backup })] : [])];
+  const observations = await Promise.all(
+    answers.map(async (answer, index): Promise<Observation[]> => {
+      const node = nodeName(index + 1);
+      const common = {
+        atMs: nowMs,
+        monotonicMs: NODE_CLOCK_MS,
+        bootId: 'next',
+        systemState: 'running',
+        units,
+      };
+      return [
+        { kind: 'units', node, snapshot: { ...common, ...snapshot } },
+        { kind: 'jobs', node, response: await jobsIn(answer) },
+      ];
+    }),
+  );
+  const world = { ...worldWithTopology(topology, { nodes: answers.length }), nowMs };
+  return evaluateWorld(withObservations(world, observations.flat()));
+};
+
+const summariesOf = ({ findings }: Cluster): readonly string[] =>
+  findings.flatMap(({ role, summary }) => (role === 'warning' ? summary : []));
+
+describe('a backup that has failed before a reboot', () => {
+  const verdictWith = async (backup: Partial<UnitFacts>, snapshot?: Partial<NodeUnits>) =>
+    (await clusterOf([AFTER_REBOOT], { backup, snapshot })).instances.get('backup@node01')?.verdict;
+  const SUCCESS = { inactiveExitMs: 900_000, inactiveEnterMs: 901_000, execMainCode: 1, exitCode: 0 };
+
+  it('is down', async () => {
+    const { headline, causes } = await clusterOf([AFTER_REBOOT], { backup: {} });
+    expect(headline.sentence).toBe('backup is down on node01: failed, exit 2.');
+    expect(headline.verdict).not.toBe('ok');
+    expect(causes).toHaveLength(1);
+  });
+
+  it('stays down during the next run, and is ok as soon as one succeeds', async () => {
+    expect(await verdictWith({ active: 'activating', sub: 'start', inactiveExitMs: 999_000 })).toBe('down');
+    expect(await verdictWith(SUCCESS)).toBe('ok');
+  });
+
+  it('stays down after reset-failed, and after a success that came before the failure', async () => {
+    expect(await verdictWith({ ...SUCCESS, exitCode: 2 })).toBe('down');
+    expect(await verdictWith(SUCCESS, { bootId: FAILED_BOOT })).toBe('down');
+  });
+
+  it('is a warning if its unit is not watched', async () => {
+    expect(summariesOf(await clusterOf([AFTER_REBOOT]))).toEqual([
+      'Job backup has failed on node01: exit 2.',
+    ]);
+  });
+
+  it('is no alarm if it is a job of the operating system', async () => {
+    const answer = AFTER_REBOOT.replace('/etc/systemd/system/backup', '/usr/lib/systemd/system/backup');
+    expect((await clusterOf([answer.replaceAll('backup.', 'man-db.')])).headline.verdict).toBe('ok');
+  });
+});
+
+describe('a timer', () => {
+  it('is reported if it is stopped or always skipped, or if a requirement of its unit fails', async () => {
+    expect(summariesOf(await clusterOf([TIMERS])).toSorted()).toEqual([
+      'Job dep has failed on node01: a required unit has failed.',
+      'Job execskip is skipped every time on node01: its condition is not met.',
+      'Job good is overdue on node01: good.timer is stopped.',
+      'Job skip is skipped every time on node01: ConditionPathIsMountPoint=/mnt/usb is not met.',
+    ]);
+  });
+
+  it('has a finding with an id of its own', async () => {
+    const { findings } = await clusterOf([TIMERS]);
+    expect(new Set(findings.map(({ id }) => id)).size).toBe(findings.length);
+  });
+
+  it('is not overdue during the boot', async () => {
+    const cluster = await clusterOf([TIMERS], { snapshot: { systemState: 'starting' } });
+    expect(cluster.findings.map(({ kind }) => kind)).not.toContain('job-overdue');
+  });
+
+  it('may be skipped if another node runs its job', async () => {
+    const primary = TIMERS.replace(/^.*\bskip\.service.*\n/gmu, '').replaceAll('simple.', 'skip.');
+    expect(summariesOf(await clusterOf([TIMERS, primary])).join()).not.toContain('Job skip');
+  });
+});
+
+describe('cron', () => {
+  const STOPPED = FAILING_CRON.replace('ActiveState=active', 'ActiveState=inactive').replace(
+    /^failure .*\n/mu,
+    '',
+  );
+
+  it('has one finding for a job that fails on several nodes, and one for a rejected crontab', async () => {
+    const cluster = await clusterOf([FAILING_CRON, FAILING_CRON]);
+    expect(cluster.headline.verdict).toBe('degraded');
+    expect(summariesOf(cluster)).toEqual([
+      'Cron job backup has failed on both nodes: exit 1.',
+      'cron rejects /etc/cron.d/export on both nodes: bad hour.',
+    ]);
+  });
+
+  it('has no finding for exit 1 of a line that begins with a test', async () => {
+    const guarded = FAILING_CRON.replaceAll('pg_dump shop', 'test -f /run/primary && pg_dump shop');
+    expect(summariesOf(await clusterOf([guarded])).join()).not.toContain('has failed');
+  });
+
+  it("is reported if it does not run, unless all jobs are the distribution's", async () => {
+    expect(summariesOf(await clusterOf([STOPPED]))).toContain(
+      'Cron job backup is overdue on node01: cron is not running.',
+    );
+    const fresh = await clusterOf([STOPPED.replace(/^.*(?:cron\.d\/|postgres).*\n/gmu, '')]);
+    expect([fresh.headline.verdict, jobTable(fresh)]).toEqual(['ok', []]);
+  });
+});
+
+describe('the rows', () => {
+  it("list the jobs of timers and of cron together, without the distribution's", async () => {
+    const cluster = await clusterOf([AFTER_REBOOT], { backup: {} });
+    expect(jobTable(cluster).map((line) => line.replace(/ {2,}/gu, ' | '))).toEqual([
+      '',
+      'JOB | STATE | SCHEDULE | LAST RUN | LAST SUCCESS | NODES | REASON',
+      'backup | failed | daily 00:00 | 2 min ago | 2 min ago | node01 | exit 2',
+      'nightly | idle | 30 2 * * * | - | - | node01 | -',
+      'slow | running | * * * * * | <1 min ago | - | node01 | -',
+      'weekly | ran | * * * * * | <1 min ago | - | node01 | -',
+    ]);
+    expect(jobsJson(cluster).filter(({ isSystem }) => isSystem)).toHaveLength(6);
+    const rows = treeRows({ cluster, mode: 'levels', unfolded: new Set(), filter: '' });
+    const names = rows.flatMap((row) => ('job' in row && row.job?.name) || []);
+    expect(names).toEqual(['backup', 'nightly', 'slow', 'weekly']);
+  });
+
+  it("lead the cursor to the job that the header names, and have no row for the job's node", async () => {
+    const cluster = await clusterOf([FAILING_CRON.replace('cron.d/export:0 25', 'cron.d/a:0 25')]);
+    const rows = treeRows({ cluster, mode: 'levels', unfolded: new Set(), filter: '' });
+    expect(causeRow(rows, cluster)).toMatchObject({ kind: 'job', job: { name: 'backup' } });
+    expect(rows.map(({ kind }) => kind)).not.toContain('node');
+  });
+});

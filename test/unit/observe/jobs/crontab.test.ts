@@ -1,0 +1,96 @@
+/** Tests the parsing of crontabs, and the search for errors in the output of their jobs. */
+
+import { describe, expect, it } from 'vitest';
+import { fileEntries } from '../../../../src/logs/file-lines.ts';
+import { jobKey } from '../../../../src/observe/jobs/cron-log.ts';
+import {
+  isGuarded,
+  lastDueTimes,
+  outputPathOf,
+  parseCrontab,
+  rangeErrorOf,
+} from '../../../../src/observe/jobs/crontab.ts';
+import { errorOfRun } from '../../../../src/observe/jobs/output.ts';
+
+it('finds a command in the log, where cron has escaped it and cut off its input', () => {
+  const [entry] = parseCrontab('/etc/cron.d/x', [String.raw`* * * * * root date +\%F "${'é'}" % stdin text`]);
+  expect(jobKey('root', entry?.command ?? '')).toBe(jobKey('root', String.raw`date +%F "\303\251" `));
+});
+
+it.each([
+  ['0 3 * * *', 0, '2027-01-09T03:00:00Z'],
+  ['0 1 * * *', 3_600_000, '2027-01-10T00:00:00Z'],
+  ['0 4 1 * 5', 0, '2027-01-08T04:00:00Z'],
+  ['0 4 */2 * mon', 0, '2026-12-21T04:00:00Z'],
+  ['@reboot', 0, undefined],
+  ['0~30 * * * *', 0, undefined],
+])('knows when %s was last due', (schedule, zoneMs, time) => {
+  expect(lastDueTimes(schedule, Date.parse('2027-01-10T00:12:30Z'), zoneMs)[0]).toBe(
+    time && Date.parse(time),
+  );
+});
+
+it('does not take a large step for a number out of range', () => {
+  expect(['*/60 * * * *', '0 24 * * *', '@daily'].map(rangeErrorOf)).toEqual([
+    undefined,
+    'bad hour',
+    undefined,
+  ]);
+});
+
+it.each([
+  ['job >> /var/log/x.log 2>&1', '/var/log/x.log'],
+  ['job &>>/srv/job.txt', '/srv/job.txt'],
+  ['pg_dump shop > /backup/shop.sql 2>> /var/log/dump.err', '/var/log/dump.err'],
+  ['job 2>&1 | tee -a /var/log/x.log', '/var/log/x.log'],
+  ['pg_dump shop > /backup/shop.sql', undefined],
+  ['job >/dev/null 2>&1', undefined],
+  ['job >> /var/log/x-$(date +%F).log 2>&1', undefined],
+])('finds the output of %s', (command, path) => expect(outputPathOf(command)).toBe(path));
+
+it('tells a test of the day from a test of the installation', () => {
+  expect(['[ $(date +%u) = 7 ] && job', 'test -x /bin/job && job', 'cd /srv && job'].map(isGuarded)).toEqual([
+    true,
+    false,
+    false,
+  ]);
+});
+
+describe('the error of the last run', () => {
+  const startMs = Date.parse('2027-01-10T03:00:01Z');
+  const errorIn = (texts: readonly string[], writtenMs = startMs + 5000) => {
+    const entries = fileEntries(
+      { path: '/var/log/x.log', unit: 'cron.service', writtenMs, zone: '+0000' },
+      texts,
+    );
+    return errorOfRun(
+      entries.map(({ line }) => line),
+      startMs,
+    );
+  };
+  const ERROR = "cp: cannot create regular file '/srv/exports/hosts.csv': No such file or directory";
+  const run = (day: string, ...texts: readonly string[]) =>
+    ['starting', ...texts, 'finished'].map((text) => `2027-01-${day} 03:00:02 ${text}`);
+
+  it('is the one with which a log without dates ends', () => {
+    expect(errorIn(['exported 1 host', ERROR])).toBe(ERROR);
+    expect(errorIn([ERROR, ERROR])).toBe(ERROR);
+  });
+
+  it('is over once a later run has logged as usual, or has logged nothing', () => {
+    expect(errorIn(['exported 1 host', ERROR, 'exported 1 host'])).toBeUndefined();
+    expect(errorIn([ERROR, 'export done'])).toBeUndefined();
+    expect(errorIn([ERROR], startMs - 86_400_000)).toBeUndefined();
+    expect(errorIn([...run('08'), ...run('09', ERROR), ...run('10')])).toBeUndefined();
+  });
+
+  it('counts in the middle of a run for as long as it lasts, unless the first run had it too', () => {
+    expect(errorIn([...run('08'), ...run('09'), ...run('10', ERROR)])).toBe(ERROR);
+    expect(errorIn([...run('08'), ...run('09', ERROR), ...run('10', ERROR)])).toBe(ERROR);
+    expect(errorIn([...run('08', ERROR), ...run('09', ERROR), ...run('10', ERROR)])).toBeUndefined();
+  });
+
+  it('is not a summary without errors', () => {
+    expect(errorIn(['copied 12 files, 0 errors'])).toBeUndefined();
+  });
+});
