@@ -1,7 +1,7 @@
 /** Sums up each scheduled job over its nodes, for the tree, the pane and `status`. Pure. */
 
 import { worst } from '../diagnose/health/rollup.ts';
-import { type JobState, jobsOf } from '../diagnose/jobs/job-states.ts';
+import { type JobState, jobsOf } from '../diagnose/signals/jobs.ts';
 import type { Cluster, Verdict } from '../model/cluster.ts';
 import type { JobRun } from '../model/job-schema.ts';
 import { oncePerCluster } from '../model/lookup.ts';

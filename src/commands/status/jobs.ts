@@ -1,6 +1,6 @@
 /** Formats the scheduled jobs for `plasmatop status`, as a table and as JSON. Pure. */
 
-import type { JobState } from '../../diagnose/jobs/job-states.ts';
+import type { JobState } from '../../diagnose/signals/jobs.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { pick } from '../../model/collections.ts';
 import { alignColumns } from '../../model/text/columns.ts';

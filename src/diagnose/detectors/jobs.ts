@@ -6,7 +6,7 @@
 import type { ClusterHealth } from '../../model/cluster.ts';
 import { instanceSubject, nodeSubject } from '../../model/finding.ts';
 import { listNames } from '../../model/text/name-lists.ts';
-import { type JobProblem, type JobState, jobsOf } from '../jobs/job-states.ts';
+import { type JobProblem, type JobState, jobsOf } from '../signals/jobs.ts';
 import type { Detection, Detector, DetectorDescription } from './detector.ts';
 
 const IMPACT = 'The work of the job is not done. No service is known to suffer.';
@@ -45,7 +45,7 @@ const detectionOf = (jobs: readonly JobState[], { predicates, label, advice }: W
     why: `${listNames(names)} ${predicate}: ${why}`,
     reason: { kind: 'warning', text: `${label}: ${why}`, label },
     sinceMs: atMs,
-    summary: ({ place }) => `${title} ${predicate} on ${place}: ${why.replace(/\.$/u, '')}.`,
+    summary: ({ place }) => `${title} ${predicate} on ${place}: ${why}.`,
     impact: IMPACT,
     advice: (subjects) => advice(first, subjects.nodes),
   };

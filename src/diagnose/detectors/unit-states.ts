@@ -25,7 +25,7 @@ import {
   wasStartJobDropped,
 } from '../../model/unit-state.ts';
 import { waitObstacle } from '../follow-ups/start-type.ts';
-import { forgottenFailure } from '../jobs/last-result.ts';
+import { forgottenFailure } from '../health/job-results.ts';
 import { type LogReader, readFailureLog } from '../signals/log-errors.ts';
 import { obstacleOn, surroundingsOf } from '../steps/obstacles.ts';
 import type { Proposal } from '../steps/proposal.ts';

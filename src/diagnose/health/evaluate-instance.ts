@@ -38,7 +38,6 @@ import {
   unitIn,
   withoutUnloadedUnits,
 } from '../../model/unit-state.ts';
-import { assessLastRun } from '../jobs/last-result.ts';
 import { reasonCell, reasonText } from '../reasons/text.ts';
 import { withLostBackends } from './backends.ts';
 import { type EvaluatedCheck, evaluateCheck } from './check-verdict.ts';
@@ -52,6 +51,7 @@ import {
 import { faultyStep } from './failed-steps.ts';
 import { assessDisk } from './host-faults.ts';
 import { assessPrograms, innerReadingOf } from './internal-faults.ts';
+import { assessLastRun } from './job-results.ts';
 import { isConnectionRefused, type Membership, membershipOf } from './membership.ts';
 import { isOnCall } from './on-call.ts';
 import { outdatedResponseAgeMs } from './outdated-responses.ts';

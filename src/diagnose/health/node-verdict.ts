@@ -11,7 +11,6 @@ import { note } from '../../model/reason.ts';
 import { plural } from '../../model/text/phrases.ts';
 import type { Placements } from '../../model/topology/placements.ts';
 import { isActivating, isUp, snapshotIfFresh, unitIn } from '../../model/unit-state.ts';
-import { failedTimerJobsOn } from '../jobs/last-result.ts';
 import { hostFaultText } from '../reasons/host-text.ts';
 import { POWER_TRANSITION_TEXTS } from '../reasons/instance-reasons.ts';
 import { joinWithCommas } from '../reasons/row.ts';
@@ -22,6 +21,7 @@ import type { EvaluationInput, NodeContext } from './evaluation-input.ts';
 import { findFailedUnits, isStepCause, joiningServices, problemStepsOf } from './failed-steps.ts';
 import { commonClockMs, hostFaultsOf } from './host-faults.ts';
 import { innerReadingsOn } from './internal-faults.ts';
+import { failedTimerJobsOn } from './job-results.ts';
 import { awaitsFirstPoll, hasServiceResponse, isSnapshotDue, powerOf } from './power.ts';
 import { slowLinks, unansweredByNode, unansweredServices } from './process-stats.ts';
 import {

@@ -110,7 +110,7 @@ const redactQuery = (query: string): string => {
 
 /** A command that sudo, cron, systemd-run, Node or Python quotes. */
 const QUOTED_COMMAND =
-  /(\bCOMMAND=|\bCommand failed: |\brun-\w{1,40}\.(?:service|scope) - (?=\/))(.+)|(\bCMD \(|\bCommand '\[?)((?:(?!\]?' (?:returned|timed out|died)|\)$).)+)/gmu;
+  /(\bCOMMAND=|\bCommand failed: |\brun-\w{1,40}\.(?:service|scope) - (?=\/))(.+)|((?:\bCMD(?:END)?|\) END) \((?:\[\d{1,10}\] )?|\bCommand '\[?)((?:(?!\]?' (?:returned|timed out|died)|\)$).)+)/gmu;
 /** A shell prints "Command 'foo' not found". */
 const ONLY_PROGRAM = /^[\w./-]{1,100}' /u;
 

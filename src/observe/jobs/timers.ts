@@ -24,6 +24,8 @@ const calendarText = (calendar: string): string =>
   calendar
     .replace(/(?<=:[^\s:]{1,40}):00(?= |$)/u, '')
     .replace(/^\*-\*-\* (?=\d\d:\d\d(?: |$))/u, 'daily ')
+    .replace(/^\*-\*-\* \*:\*$/u, 'minutely')
+    .replace(/^\*-\*-\* \*:00$/u, 'hourly')
     .replace('*-*-* ', '');
 
 const scheduleOf = (lines: Lines): string => {
@@ -77,20 +79,20 @@ const SKIPPED = /^Condition check resulted in |\bskipped(?:,| because)/u;
 /** Versions from 250 to 257 put the condition into parentheses, and older ones do not name it. */
 const CONDITION = /\((Condition\w+=.*)\)\.$|(Condition\w+=.*)$/u;
 
-type Entry = JournalRecord & { readonly id: unknown; readonly message: string };
+type Entry = JournalRecord & { readonly id: unknown; readonly text: string };
 
 /** The exit of a process belongs to a failure that follows within this time, which includes `ExecStopPost=`, ms. */
 const EXIT_BEFORE_FAILURE_MS = 120_000;
 
-const failureOf = ({ message, atUs }: Entry, entries: readonly Entry[]): JobRun['end'] => {
+const failureOf = ({ text, atUs }: Entry, entries: readonly Entry[]): JobRun['end'] => {
   const exit = entries.find(
     (entry) =>
       entry.id === MESSAGE_IDS.exited &&
       entry.atUs <= atUs &&
       atUs - entry.atUs < EXIT_BEFORE_FAILURE_MS * 1000,
   );
-  const [, how = '', status] = EXITED.exec(exit?.message ?? '') ?? [];
-  const result = FAILED.exec(message)?.[1] ?? 'failed';
+  const [, how = '', status] = EXITED.exec(exit?.text ?? '') ?? [];
+  const result = FAILED.exec(text)?.[1] ?? 'failed';
   return status === undefined
     ? { result }
     : { result, exitCode: Number(status), execMainCode: EXIT_HOW[how] };
@@ -98,14 +100,14 @@ const failureOf = ({ message, atUs }: Entry, entries: readonly Entry[]): JobRun[
 
 type Outcome = Pick<JobRun, 'outcome' | 'end' | 'condition' | 'invocation'>;
 
-const outcomeOfStart = (message: string): Outcome => {
-  if (!SKIPPED.test(message)) return { outcome: message.startsWith('Finished ') ? 'ok' : 'running' };
-  const [, inParentheses, condition = inParentheses] = CONDITION.exec(message) ?? [];
+const outcomeOfStart = (text: string): Outcome => {
+  if (!SKIPPED.test(text)) return { outcome: text.startsWith('Finished ') ? 'ok' : 'running' };
+  const [, inParentheses, condition = inParentheses] = CONDITION.exec(text) ?? [];
   return { outcome: 'skipped', ...(condition && { condition: sanitiseMessage(condition, TEXT_CHARS) }) };
 };
 
 const outcomeOf = (entry: Entry, entries: readonly Entry[]): Outcome | undefined => {
-  const { JOB_RESULT: result, INVOCATION_ID: id } = entry.fields;
+  const { JOB_RESULT: jobResult, INVOCATION_ID: id } = entry.fields;
   const invocation = /^[0-9a-f]{32}$/u.exec(`${id}`)?.[0];
   switch (entry.id) {
     case MESSAGE_IDS.succeeded:
@@ -113,11 +115,11 @@ const outcomeOf = (entry: Entry, entries: readonly Entry[]): Outcome | undefined
     case MESSAGE_IDS.failed:
       return { outcome: 'failed', end: failureOf(entry, entries), ...(invocation && { invocation }) };
     case MESSAGE_IDS.startDone:
-      return outcomeOfStart(entry.message);
+      return outcomeOfStart(entry.text);
     case MESSAGE_IDS.startFailed:
       // systemd does not mark the unit as failed in these cases, although its work is not done.
-      return result === 'dependency' || result === 'assert'
-        ? { outcome: 'failed', end: { result } }
+      return jobResult === 'dependency' || jobResult === 'assert'
+        ? { outcome: 'failed', end: { result: jobResult } }
         : undefined;
     default:
       return undefined;
@@ -144,8 +146,8 @@ export const parseTimerRuns = (lines: Lines): ReadonlyMap<UnitName, readonly Job
   const entries = lines
     .flatMap((line) => parseRecord(line) ?? [])
     .map((record): Entry => {
-      const { MESSAGE: message, MESSAGE_ID: id } = record.fields;
-      return { ...record, id, message: typeof message === 'string' ? message.slice(0, 1000) : '' };
+      const { MESSAGE: text, MESSAGE_ID: id } = record.fields;
+      return { ...record, id, text: typeof text === 'string' ? text.slice(0, 1000) : '' };
     });
   const byUnit = Map.groupBy(entries, ({ fields }) => `${fields.UNIT}`);
   return new Map([...byUnit].map(([unit, group]) => [unit, runsOf(group)]));

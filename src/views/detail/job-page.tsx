@@ -1,8 +1,8 @@
 /** The page of a scheduled job, and the section about the job of a service that a timer starts. */
 
-import type { JobState } from '../../diagnose/jobs/job-states.ts';
-import { lastEndedRun } from '../../diagnose/jobs/last-result.ts';
+import { lastEndedRun } from '../../diagnose/health/job-results.ts';
 import { resultText } from '../../diagnose/reasons/unit-end.ts';
+import type { JobState } from '../../diagnose/signals/jobs.ts';
 import { useCluster } from '../../hooks/use-cluster.ts';
 import { useAppState } from '../../hooks/use-store.ts';
 import type { NodeName } from '../../model/inventory.ts';

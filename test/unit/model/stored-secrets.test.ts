@@ -49,6 +49,8 @@ it.each([
   ['Forbidden for key-%', tokenOf(LOWER_CASE, 32)],
   ['lmtp(alice)<45><%>: saved', '8BP+FmEfPGstAAAANKcwsw'],
   ['(root) CMD (/usr/local/bin/sync -c % >/dev/null)', 'swordfish'],
+  ['(root) CMDEND (/usr/local/bin/sync -c % >/dev/null)', 'swordfish'],
+  ['(root) END ([395] /usr/local/bin/sync -c % >/dev/null)', 'swordfish'],
   ['ops : command not allowed ; USER=root ; COMMAND=/usr/bin/snmpget -c %', 'swordfish'],
   ["Command '['smbclient', '-U', %]' returned non-zero exit status 1.", "'b%swordfish'"],
 ])('masks the secret in %s', (line, secret) => {

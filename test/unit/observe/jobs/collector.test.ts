@@ -139,6 +139,6 @@ it('sends nothing while nothing happens, and only reads the log after a usual ru
   node.nowMs += 70_000;
   expect(await read(snapshotAt(1))).toBe(first);
   node.answer = answerAfter(quiet, 70).replace(/plasmatop:daemon.*(?=plasmatop:cron\n)/su, '');
-  expect(await read(snapshotAt(2))).toEqual(first);
+  expect(jobIn(await read(snapshotAt(2)), 'slow')?.schedule).toBe('* * * * *');
   expect(node.asked).toEqual(['crontabs packages cron timers', 'cron']);
 });

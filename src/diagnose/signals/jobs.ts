@@ -11,10 +11,10 @@ import { formatTimeOfDay } from '../../model/text/durations.ts';
 import { isFolded } from '../../model/topology/graph.ts';
 import { unitSet } from '../../model/topology/service-units.ts';
 import { serviceAt } from '../../model/topology/shared-unit-names.ts';
-import { isActivating, isSystemUp, isUp, unitIn } from '../../model/unit-state.ts';
+import { CLD_EXITED, isActivating, isSystemUp, isUp, unitIn } from '../../model/unit-state.ts';
+import { isOsJob, lastEndedRun, runsWithUnit, unrepairedFailure } from '../health/job-results.ts';
 import { reasonText } from '../reasons/text.ts';
 import { resultText } from '../reasons/unit-end.ts';
-import { isOsJob, lastEndedRun, runsWithUnit, unrepairedFailure } from './last-result.ts';
 
 export type JobProblem = {
   readonly kind: 'failed' | 'overdue' | 'skipped' | 'rejected';
@@ -40,7 +40,7 @@ export type JobState = JobFacts & {
 };
 
 const failureText = ({ end, error }: Pick<JobRun, 'end' | 'error'>): string =>
-  [end && resultText(end), error].filter(Boolean).join(': ');
+  [end && resultText(end), error?.replace(/\.$/u, '')].filter(Boolean).join(': ');
 
 const problemOfInstance = ({ verdict, reason }: InstanceState): JobProblem | undefined => {
   if (verdict === 'ok' || verdict === 'unknown' || reason?.kind === 'warning') return undefined;
@@ -89,7 +89,7 @@ const cronFailure = ({ runs, cron, isPackaged, name }: JobFacts): JobRun | undef
   const run = lastEndedRun(runs);
   if (run?.outcome !== 'failed') return undefined;
   if (isPackaged) return name.startsWith('cron.') ? run : undefined;
-  return cron?.isGuarded && run.end?.result === 'exit-code' && run.end.exitCode === 1 ? undefined : run;
+  return cron?.isGuarded && run.end?.execMainCode === CLD_EXITED && run.end.exitCode === 1 ? undefined : run;
 };
 
 const cronProblem = (job: JobFacts, place: Place): JobProblem | undefined => {
@@ -110,8 +110,8 @@ const cronProblem = (job: JobFacts, place: Place): JobProblem | undefined => {
     return { kind: 'overdue', why: `cron is not ${facts.daemon ? 'running' : 'installed'}` };
   if (missedMs === undefined) return undefined;
   const time = formatTimeOfDay(missedMs, cluster.atMs, cluster.options.timeZone ?? 0).slice(0, -':00'.length);
-  const hasDot = /\.[^/]*$/u.test(job.source ?? '');
-  const why = hasDot ? 'cron ignores a file with a dot in its name' : `cron did not start it at ${time}`;
+  const isIgnored = job.runs.length === 0 && /\.[^/]*$/u.test(job.source ?? '');
+  const why = isIgnored ? 'cron ignores a file with a dot in its name' : `cron did not start it at ${time}`;
   return { kind: 'overdue', why, atMs: missedMs };
 };
 

@@ -10,24 +10,26 @@ import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
 import { OS_UNIT_NAMES } from '../../model/os-units.ts';
 import {
   CLD_EXITED,
+  exitedWithError,
   hasFailed,
   hasProcesses,
+  hasSucceeded,
   isActivating,
   isInactive,
   isUp,
   unitEndOf,
 } from '../../model/unit-state.ts';
-import { type Assessor, plainVerdict } from '../health/evaluation-input.ts';
+import { type Assessor, plainVerdict } from './evaluation-input.ts';
 
 /** The unit's latest run in this boot, with its time on the node's monotonic clock. */
 const runOfUnit = (unit: UnitFacts): Omit<JobRun, 'atMs'> | undefined => {
-  const { inactiveExitMs, inactiveEnterMs: monotonicMs, result, execMainCode, exitCode = 0 } = unit;
+  const { inactiveExitMs, inactiveEnterMs: monotonicMs, execMainCode, exitCode = 0 } = unit;
   if (isActivating(unit) || hasProcesses(unit)) return { outcome: 'running', monotonicMs: inactiveExitMs };
   if (hasFailed(unit)) return { outcome: 'failed', end: unitEndOf(unit), monotonicMs };
   // `reset-failed` resets the result, but not the exit code.
-  const hasSucceeded =
-    isInactive(unit) && result === 'success' && execMainCode === CLD_EXITED && exitCode === 0;
-  return hasSucceeded ? { outcome: 'ok', monotonicMs } : undefined;
+  const hasEndedWell =
+    isInactive(unit) && hasSucceeded(unit) && execMainCode === CLD_EXITED && exitCode === 0;
+  return hasEndedWell ? { outcome: 'ok', monotonicMs } : undefined;
 };
 
 /** The runs from the journal, after the unit's own latest run if the journal was read before that. */
@@ -60,7 +62,7 @@ export const unrepairedFailure = (job: JobFacts, runs: readonly JobRun[]): JobRu
   const run = lastEndedRun(runs);
   if (run?.outcome !== 'failed') return undefined;
   // The distribution's jobs often fail while an image is built or a node shuts down, and nobody misses that run.
-  return job.isPackaged && (isOsJob(job) || run.end?.result !== 'exit-code') ? undefined : run;
+  return job.isPackaged && (isOsJob(job) || !(run.end && exitedWithError(run.end))) ? undefined : run;
 };
 
 /** The timer jobs of a node whose last run in the journal has failed. */
