@@ -100,6 +100,9 @@ const isDue = (scheduler: Scheduler, run: CollectorRun, snapshot: NodeUnits, sta
     const pauseMs = hasProblem ? PAUSE_MS.problem : PAUSE_MS.news;
     return ageMs >= (isSettled ? pauseMs : 2 * PAUSE_MS.news);
   }
+  // A call of sudo or the start of a service may be the repair.
+  const { lastCommandMs = 0 } = run.cluster?.facts.logErrors.get(run.node.name) ?? {};
+  if (hasProblem && lastCommandMs + state.skewMs >= last.nodeMs) return ageMs >= PAUSE_MS.problem;
   // No feed reports the repair of a crontab, or the end of a run that succeeds.
   const awaitsChange =
     hasProblem || (scheduler === 'cron' && ownJobs.some(({ runs }) => runs[0]?.outcome === 'running'));

@@ -2,7 +2,7 @@
 # Source: ordinary operations
 # Cluster: wrappers
 # Kind: incident
-# Opens: after
+# Opens: before
 # Shows: journal
 # Right: backup is down, because its last run has failed.
 # Cause: backup

@@ -11,7 +11,7 @@
 prepare() {
   printf '%s\n' '#!/bin/sh' 'cp /etc/hostname /srv/exports/hosts.csv && echo "exported 1 host"' | file /usr/local/bin/export-hosts 755
   echo 'exported 1 host' | file /var/log/export.log
-  host 'mkdir /srv/exports; export-hosts; systemctl enable -q --now nginx cron'
+  host 'mkdir /srv/exports; /usr/local/bin/export-hosts; systemctl enable -q --now nginx cron'
   echo '* * * * * root /usr/local/bin/export-hosts >> /var/log/export.log 2>&1' | file /etc/cron.d/export
 }
 stage() {
