@@ -37,6 +37,7 @@ import { primaryNodesOf } from '../../state/roles.ts';
 import { shownHealthIn } from '../../state/shown-health.ts';
 import { newsRows, plainCells } from '../../views/news-text.ts';
 import { exitCode } from '../command.ts';
+import { jobTable } from './jobs.ts';
 
 /** Exit code of `plasmatop status`: blocked counts as down, starting and late as degraded. */
 export const VERDICT_EXITS: Readonly<Record<Verdict, number>> = {
@@ -251,6 +252,7 @@ export const statusText = (cluster: Cluster, zone: TimeZone = 0): string => {
   return [
     ...headlineLines(cluster, zone),
     ...(cluster.services.size === 0 ? [] : ['', ...serviceTable(cluster)]),
+    ...jobTable(cluster),
     ...impactLines(cluster),
     ...causeLines(cluster),
     ...section('Failing', alignColumns(failingRows)),

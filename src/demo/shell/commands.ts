@@ -4,6 +4,7 @@ import { hash } from 'node:crypto';
 import { marker } from '../../observe/collect/parts.ts';
 import { READ_SCRIPT } from '../../observe/files/read-ranges.ts';
 import { LIST_PROCESSES } from '../../observe/host/activity.ts';
+import { JOBS_SCRIPT } from '../../observe/jobs/script.ts';
 import { SUMMARY_SCRIPT } from '../../observe/journal/journal-summary.ts';
 import { NAMES_SCRIPT } from '../../observe/names/script.ts';
 import { diskAt, loadAt, memoryAt, nodeCpuMs, unitCpuMs, unitMemoryAt } from '../sim/usage.ts';
@@ -249,10 +250,15 @@ const ss: Command = (shell, args) => {
   return done(rows.join(''));
 };
 
+/** A simulated node has neither timers nor cron. */
+const noJobs = ({ world }: Shell): Reply =>
+  done(`${marker('now')}\n${Math.floor(world.nowMs / 1000)} +0000\n${marker('end')}\n`);
+
 const script: Command = (shell, args) => {
   if (args[1] === SUMMARY_SCRIPT) return summariseJournal(shell, args.slice(3));
   // The simulation has no resolver.
   if (args[1] === NAMES_SCRIPT) return done(`${marker('end')}\n`);
+  if (args[1] === JOBS_SCRIPT) return noJobs(shell);
   return args[1] === READ_SCRIPT ? readLogs(shell, args.slice(4)) : failed('', 2);
 };
 

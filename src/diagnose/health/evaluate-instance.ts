@@ -53,6 +53,7 @@ import {
 import { faultyStep } from './failed-steps.ts';
 import { assessDisk } from './host-faults.ts';
 import { assessPrograms, innerReadingOf } from './internal-faults.ts';
+import { assessLastRun } from './job-results.ts';
 import { isConnectionRefused, type Membership, membershipOf } from './membership.ts';
 import { isOnCall } from './on-call.ts';
 import { outdatedResponseAgeMs } from './outdated-responses.ts';
@@ -333,6 +334,7 @@ const isOnlySilent = (
 /** The assessors that need only the instance's own facts. Each is in the file of its subject. */
 const ASSESSORS: readonly (readonly [Aspect, Assessor])[] = [
   ['bootStep', assessBootStep],
+  ['lastRun', assessLastRun],
   ['programs', assessPrograms],
   ['disk', assessDisk],
   ['peers', assessPeers],

@@ -21,6 +21,7 @@ import type { EvaluationInput, NodeContext } from './evaluation-input.ts';
 import { findFailedUnits, isStepCause, joiningServices, problemStepsOf } from './failed-steps.ts';
 import { commonClockMs, hostFaultsOf } from './host-faults.ts';
 import { innerReadingsOn } from './internal-faults.ts';
+import { failedTimerJobsOn } from './job-results.ts';
 import { awaitsFirstPoll, hasServiceResponse, isSnapshotDue, powerOf } from './power.ts';
 import { slowLinks, unansweredByNode, unansweredServices } from './process-stats.ts';
 import {
@@ -172,6 +173,7 @@ export const nodeContextEvaluator = (
       servicesWithTakenPort: servicesWithTakenPort(name, { topology, facts }),
       unanswered: unansweredServices(node, services, unanswered.get(name)),
       failedUnitNames: findFailedUnits(snapshot, host?.now, options.ignoredUnits, facts.programs.get(name)),
+      failedTimerJobs: failedTimerJobsOn(facts, name),
       isUnread,
       // After a shutdown, the last systemd snapshot is no longer true.
       steps:
