@@ -14,7 +14,15 @@ import type { LogLine, UnitFacts } from '../model/observation.ts';
 import { sortByScores } from '../model/sort-by-scores.ts';
 import type { UnitName } from '../model/topology.ts';
 import { exitedWithError, hasTimedOut, isActivating, isInRestartDelay } from '../model/unit-state.ts';
-import { blamesPeer, isAboutRequest, isError, levelOf, mayExplain, statesReason } from './error-line.ts';
+import {
+  blamesPeer,
+  isAboutRequest,
+  isError,
+  isRemarkOfSystemd,
+  levelOf,
+  mayExplain,
+  statesReason,
+} from './error-line.ts';
 import { isTolerated, knownRecord } from './known-errors.ts';
 import { ERROR, WARNING } from './log-types.ts';
 import { hasErrorField, hasFields, messageOf } from './message.ts';
@@ -201,12 +209,12 @@ const controlProcessExit = (unit: UnitFacts, lines: readonly LogLine[]): string 
   return status && `a helper command of the unit ended with exit ${status}`;
 };
 
+const isOfProgram = (line: LogLine): boolean => line.from === 'unit' && !isRemarkOfSystemd(line);
+
 /** The records of a start that is still going on, or that systemd has ended at its timeout; otherwise empty. */
 const recordsOfHang = (unit: UnitFacts, lines: readonly LogLine[]): readonly LogRecord[] => {
   if (isActivating(unit) && !isInRestartDelay(unit))
-    return recordsOf(
-      lines.filter(({ from, invocation }) => from === 'unit' && invocation === unit.invocation),
-    );
+    return recordsOf(lines.filter((line) => isOfProgram(line) && line.invocation === unit.invocation));
   if (!hasTimedOut(unit) || hasWorked(unit)) return [];
   // The lines after the timeout are about the shutdown.
   const run = failedRun(unit, lines);
@@ -239,9 +247,7 @@ export const recordToShow = (
   lines: readonly LogLine[],
 ): LogRecord | undefined => {
   const newestRun = lines.findLast(({ invocation }) => invocation !== undefined)?.invocation;
-  const runLines = lines.filter(
-    ({ from, invocation }) => from === 'unit' && (!newestRun || invocation === newestRun),
-  );
+  const runLines = lines.filter((line) => isOfProgram(line) && (!newestRun || line.invocation === newestRun));
   const exitRecord = unit && endedByItself(unit, lines) ? recordOfExit(unit, lines) : undefined;
   return exitRecord ?? recordOfHang(recordsOf(runLines));
 };

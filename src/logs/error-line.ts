@@ -1,14 +1,15 @@
 /** Classifies log records by their text: whether they report an error, and how severe it is. Pure. */
 
 import type { LogLine } from '../model/observation.ts';
+import { namesErrno } from './errno-names.ts';
 import { ERROR, INFO, WARNING } from './log-types.ts';
 import { hasFields } from './message.ts';
 
 /** The journal gives stderr the priority of ordinary output, so errors must be recognised by their text. */
 const ERROR_TEXT =
   /\b(?:errors?|exceptions?|fatal|emerg|panic(?:ked)?|fail(?:ed|ures?|s)?|cannot|can't|could not|unable|refused|denied|invalid|corrupt(?:ed)?|missing|mismatch|not found|not permitted|no such|in use|no space|too many|out of memory|timed out|bad|unknown|unrecogni[sz]ed|unexpected|unsupported|illegal|undefined|line:? \d+)\b/iu;
-/** `ENOENT`, `EADDRINUSE`, `KeyError`, `NullPointerException`. */
-const ERROR_NAME = /\bE[A-Z]{4,}\b|[a-z](?:Error|Exception)\b/u;
+/** `ERROR`, `KeyError`, `NullPointerException`. */
+const ERROR_NAME = /\b(?:ERROR|EXCEPTION)\b|[a-z](?:Error|Exception)\b/u;
 /** Words that say why something has failed, and not only that it has. A timeout gives no reason. */
 const REASON =
   /\b(?:refused|denied|rejected|forbidden|unauthori[sz]ed|invalid|incorrect|wrong|illegal|bad|corrupt(?:ed)?|missing|mismatch|conflict(?:s|ing)|expired|unreachable|unknown|unrecogni[sz]ed|unsupported|undefined|in use|too (?:many|few|large|long)|out of memory|no (?:such|space|route)|(?:not|\w+n't) (?:found|permitted|allowed|exist|match|known|running|resolve)|already (?:exists|been)|authentication (?:failed|required))\b/iu;
@@ -23,7 +24,10 @@ const withoutSessionIds = (text: string): string => text.replaceAll(SESSION_ID, 
 
 export const statesReason = (text: string): boolean => REASON.test(text);
 
-const namesError = (text: string): boolean => ERROR_NAME.test(withoutSessionIds(text));
+const namesError = (text: string): boolean => {
+  const ownText = withoutSessionIds(text);
+  return ERROR_NAME.test(ownText) || namesErrno(ownText);
+};
 
 export const isErrorText = (text: string): boolean =>
   ERROR_TEXT.test(withoutSessionIds(text)) || namesError(text);
@@ -110,5 +114,19 @@ export const blamesPeer = ({ text }: Pick<LogLine, 'text'>): boolean =>
 /** The line's syslog priority, or a worse level that its text states. Most programs log all lines at one priority. */
 export const severityOf = ({ text, priority }: Pick<LogLine, 'text' | 'priority'>): number =>
   Math.min(priority, levelOf(text) ?? (namesError(text) ? ERROR : priority));
+
+/** systemd begins a remark on a unit file with the file and the line. */
+const UNIT_FILE_REMARK = /^\/\S{1,400}:\d{1,6}: /u;
+const UNIT_NAME_FIRST = /^\S{1,255}\.service: /u;
+
+/**
+ * Whether systemd only remarks on a unit's settings, and goes on. Its process that prepares a command logs as the unit,
+ * begins with the unit's name, and gives a line the priority of an error if the command cannot run.
+ */
+export const isRemarkOfSystemd = ({ from, priority, text }: LogLine): boolean => {
+  if (priority <= ERROR) return false;
+  // What a program writes to its output has the priority INFO, whatever it begins with.
+  return from === 'systemd' ? UNIT_FILE_REMARK.test(text) : priority < INFO && UNIT_NAME_FIRST.test(text);
+};
 
 export const mayExplain = (line: LogLine): boolean => line.priority <= WARNING || isError(line);

@@ -16,11 +16,16 @@ import {
   unitIn,
 } from '../model/unit-state.ts';
 import { CONTAINER_ENDED, withContainerRuns } from './container-runs.ts';
+import { isRemarkOfSystemd } from './error-line.ts';
 import { WARNING } from './log-types.ts';
 import { type LogRecord, recordsOf } from './records.ts';
 
+/** systemd logs the failure of a run as a warning or worse, which is a lower syslog priority. */
+export const isFailureOfRun = (line: LogLine): boolean =>
+  line.from === 'systemd' && line.priority <= WARNING && !isRemarkOfSystemd(line);
+
 /** A run at least this long counts as a successful start. */
-const WORKED_MS = 60_000;
+export const WORKED_MS = 60_000;
 
 /**
  * For how long the last run was active, ms; 0 if it never was, or if that is not known. When the latest start fails
@@ -59,10 +64,7 @@ export const failedRun = (unit: UnitFacts, lines: readonly LogLine[]): string | 
   )?.invocation;
   if (isActivating(unit) && !isInRestartDelay(unit)) return previousRun;
   const hasLoggedFailure = (run: string | undefined): boolean =>
-    lines.some(
-      ({ from, invocation, priority }) =>
-        from === 'systemd' && invocation !== undefined && invocation === run && priority <= WARNING,
-    );
+    run !== undefined && lines.some((line) => line.invocation === run && isFailureOfRun(line));
   return !hasLoggedFailure(newestRun) && hasLoggedFailure(previousRun) && !hasWorked(unit)
     ? previousRun
     : newestRun;
@@ -88,7 +90,7 @@ const GENERIC_FAILURE = /Failed with result|Failed to start|Failed to (?:run|spa
 
 /**
  * The records of the failed run that may explain its failure: those of its processes, and systemd's if the program was
- * never executed. Otherwise systemd's lines add nothing to the unit's state.
+ * never executed. Otherwise systemd's lines add nothing to the unit's state, and its remarks never do.
  */
 export const recordsOfFailure = (unit: UnitFacts, lines: readonly LogLine[]): readonly LogRecord[] => {
   const failedInvocation = failedRun(unit, lines);
@@ -97,7 +99,7 @@ export const recordsOfFailure = (unit: UnitFacts, lines: readonly LogLine[]): re
       (failedInvocation === undefined || invocation === failedInvocation) &&
       (from === 'unit' || (failedBeforeProgram(unit) && !GENERIC_FAILURE.test(text))),
   );
-  return recordsOf(runLines);
+  return recordsOf(runLines.filter((line) => !isRemarkOfSystemd(line)));
 };
 
 /** A process logs its fatal error shortly before it exits. */
