@@ -11,15 +11,16 @@ import type { UnitName } from '../model/topology.ts';
 import type { AnalysisContext } from './context.ts';
 import { addConnection, addPossibleEchoes, type Echoes, newEchoes } from './echoes.ts';
 import { analyseLimits, type LimitHistory } from './limits.ts';
-import { addLines, addSummary, type LineKinds, newLineKinds } from './line-kinds.ts';
+import { analyseLogErrors, type LogReports } from './log-errors.ts';
 import {
   addFileLines,
+  addJournalHistory,
   addJournalLines,
-  analyseLogErrors,
+  addSummary,
   type LogHistory,
   newLogHistory,
-  replaceJournal,
-} from './log-errors.ts';
+  unwatchJournals,
+} from './log-history/history.ts';
 import { analyseExcerpts } from './log-samples.ts';
 import { analyseQueues, type QueueHistory } from './queues.ts';
 import type { RequestHistory } from './request-history.ts';
@@ -31,8 +32,8 @@ export type AnalysisResults = Partial<Pick<NodeResults, AnalysedFact>>;
 
 export type NodeAnalysis = {
   readonly requests: Map<UnitName, RequestHistory>;
-  logs: LogHistory;
-  readonly lineKinds: LineKinds;
+  readonly logs: LogHistory;
+  logReports: LogReports;
   readonly echoes: Echoes;
   readonly queues: QueueHistory;
   readonly waits: WaitHistory;
@@ -43,7 +44,7 @@ export type NodeAnalysis = {
 export const newNodeAnalysis = (): NodeAnalysis => ({
   requests: new Map(),
   logs: newLogHistory(),
-  lineKinds: newLineKinds(),
+  logReports: {},
   echoes: newEchoes(),
   queues: new Map(),
   waits: newWaitHistory(),
@@ -65,23 +66,21 @@ const addToHistory = (
     case 'file-lines':
       addFileLines(analysis.logs, measurement);
       addPossibleEchoes(analysis.echoes, measurement.lines);
-      addLines(analysis.lineKinds, measurement.lines, measurement.coverage.fromMs);
       return {};
     case 'journal-start':
-      analysis.logs = newLogHistory(analysis.logs.files);
+      unwatchJournals(analysis.logs);
+      analysis.logReports = {};
       return {};
     case 'journal-history':
-      replaceJournal(analysis.logs, measurement);
+      addJournalHistory(analysis.logs, measurement);
       addPossibleEchoes(analysis.echoes, measurement.lines, true);
-      addLines(analysis.lineKinds, measurement.lines, measurement.past?.fromMs);
       return {};
     case 'journal-lines':
       addJournalLines(analysis.logs, measurement);
       addPossibleEchoes(analysis.echoes, measurement.lines);
-      addLines(analysis.lineKinds, measurement.lines);
       return {};
     case 'journal-summary':
-      addSummary(analysis.lineKinds, measurement);
+      addSummary(analysis.logs, measurement);
       return {};
     case 'port-check':
       addConnection(analysis.echoes, measurement.unit, measurement.atMs);
@@ -89,7 +88,7 @@ const addToHistory = (
     case 'logs-read':
       return { logErrors: analyseLogErrors(analysis, measurement, context) };
     case 'log-excerpts':
-      return { logSamples: analyseExcerpts(measurement) };
+      return { logSamples: analyseExcerpts(analysis.logs, measurement, context) };
     case 'queues':
       return { queues: analyseQueues(analysis.queues, measurement, context) };
     case 'sockets':

@@ -5,11 +5,9 @@
  */
 
 import { reportsFailure } from '../logs/error-line.ts';
-import { messageOf } from '../logs/message.ts';
-import { templateOf } from '../logs/new-lines.ts';
+import { stemOf } from '../logs/line-kind.ts';
 import type { LogLine } from '../model/observation.ts';
 import type { UnitName } from '../model/topology.ts';
-import { groupOf } from './error-tally.ts';
 
 /** The times of the newest lines of one kind, on the node's wall clock, ms. */
 type Kind = { readonly isError: boolean; readonly hasAddress: boolean; readonly timesMs: readonly number[] };
@@ -42,10 +40,6 @@ export const newEchoes = (): Echoes => ({
   sensitiveUnits: new Set(),
 });
 
-/** A line has the same group before and after its addresses are redacted. */
-const groupOfText = (text: string): string =>
-  groupOf(templateOf(messageOf(text.replaceAll('<address>', ''))));
-
 /** Notes a connection. Simultaneous ones to several ports of a unit count as one. */
 export const addConnection = ({ connectionsMs }: Echoes, unit: UnitName, atMs: number): void => {
   const earlierMs = connectionsMs.get(unit) ?? [];
@@ -67,7 +61,7 @@ export const addPossibleEchoes = (
     const isError = reportsFailure(line) || TURNED_AWAY.test(line.text);
     if (!isError && !(hasAddress && connectionsMs.has(line.unit))) continue;
     const unitKinds = kinds.getOrInsertComputed(line.unit, () => new Map());
-    const group = groupOfText(line.text);
+    const group = stemOf(line.text);
     if (!unitKinds.has(group) && unitKinds.size >= KEPT.kinds) continue;
     const earlierMs = unitKinds.get(group)?.timesMs ?? [];
     // A burst of lines must not displace the times of earlier ones.
@@ -137,5 +131,5 @@ export const findEchoes = (echoes: Echoes, skewMs: number) => {
     found.set(unit, new Set([...kinds].flatMap(([group, kind]) => (isEcho(kind) ? group : []))));
   }
   return ({ unit, text }: Pick<LogLine, 'unit' | 'text'>): boolean =>
-    found.get(unit)?.has(groupOfText(text)) === true;
+    found.get(unit)?.has(stemOf(text)) === true;
 };

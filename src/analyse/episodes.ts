@@ -52,17 +52,36 @@ const pausesOf = (bins: readonly Bin[], unread: readonly Span[] = []): readonly 
 const mergeWithNext = (bins: Bin[], index: number): void => {
   const [bin, next] = bins.slice(index);
   if (bin && next)
-    bins.splice(index, 2, { fromMs: bin.fromMs, toMs: next.toMs, count: bin.count + next.count });
+    bins.splice(index, 2, {
+      fromMs: bin.fromMs,
+      toMs: Math.max(bin.toMs, next.toMs),
+      count: bin.count + next.count,
+    });
+};
+
+/** Inserts a bin at its time. It joins the bin before it if it overlaps that one, or begins in the same second. */
+const insertBin = (bins: Bin[], bin: Bin): void => {
+  const index = bins.findLastIndex(({ fromMs }) => fromMs <= bin.fromMs);
+  const previous = bins[index];
+  bins.splice(index + 1, 0, bin);
+  if (previous && (bin.fromMs - previous.fromMs < BIN_MS || bin.fromMs <= previous.toMs))
+    mergeWithNext(bins, index);
+};
+
+/** The histogram of the events of several histograms. */
+export const mergeBins = (histograms: readonly (readonly Bin[])[]): readonly Bin[] => {
+  const merged: Bin[] = [];
+  for (const bin of histograms.flat().toSorted((one, other) => one.fromMs - other.fromMs))
+    insertBin(merged, bin);
+  return merged;
 };
 
 /**
- * Adds `count` events at `atMs`, which must not be before the last event. The bins are a streaming histogram (Ben-Haim
+ * Adds `count` events at `atMs`, which may be before the last event. The bins are a streaming histogram (Ben-Haim
  * and Tom-Tov, 2010): when it is full, its two closest bins are merged.
  */
 export const addEvents = (bins: Bin[], atMs: number, count = 1): void => {
-  const last = bins.at(-1);
-  bins.push({ fromMs: atMs, toMs: atMs, count });
-  if (last !== undefined && atMs - last.fromMs < BIN_MS) mergeWithNext(bins, bins.length - 2);
+  insertBin(bins, { fromMs: atMs, toMs: atMs, count });
   if (bins.length <= MAX_BINS) return;
   const pauses = pausesOf(bins.slice(0, -EXACT_BINS));
   mergeWithNext(bins, pauses.indexOf(Math.min(...pauses)));

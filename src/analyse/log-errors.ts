@@ -1,100 +1,46 @@
-/** Counts the log lines of a node in one tally for each log, and lists the errors that repeat. */
+/** Puts the queries of a node's log history together into one fact, which is dated by our clock and changes rarely. */
 
-import { createEchoFilter } from '../logs/console-requests.ts';
 import { pick } from '../model/collections.ts';
 import { isContainer } from '../model/containers.ts';
-import type { ErrorPattern } from '../model/log.ts';
+import type { ErrorPattern, NewLine } from '../model/log.ts';
 import type { MeasurementOf } from '../model/measurement-schema.ts';
 import type { LogLine, NodeResults } from '../model/observation.ts';
 import type { UnitName } from '../model/topology.ts';
 import { withWatchedAlias } from '../model/unit-state.ts';
 import type { AnalysisContext } from './context.ts';
 import { type Echoes, findEchoes } from './echoes.ts';
+import { countOf } from './episodes.ts';
+import { ENDED_MS, errorPatternOf } from './log-history/error-patterns.ts';
+import type { LogHistory } from './log-history/history.ts';
+import { newKindsOf } from './log-history/new-kinds.ts';
+import { lineBeforeSilence, mayRepeat, repeatingErrors } from './log-history/repeating-errors.ts';
 import {
-  countLines,
-  ENDED_MS,
-  type ErrorTally,
-  errorPatterns,
+  errorSeriesOf,
   lastErrorMs,
-  lineBeforeSilence,
-  mayRepeat,
-  newestKindMs,
-  repeatingErrors,
-} from './error-tally.ts';
-import type { LineKinds } from './line-kinds.ts';
-import { newLinesOf } from './new-lines.ts';
+  type Series,
+  type WatchedLog,
+  watchedLogsOf,
+} from './log-history/watched-logs.ts';
 
-export type LogHistory = {
-  /** By the path of a log file. */
-  readonly files: Map<string, ErrorTally>;
-  /** By the main unit of a service. Feed lines up to `queriedUntilMs` are skipped, because a query has counted them. */
-  readonly journals: Map<UnitName, ErrorTally & { readonly queriedUntilMs: number }>;
-  /** Removes the lines that plasmatop's own checks cause. */
-  readonly withoutEchoes: ReturnType<typeof createEchoFilter>;
-  /** The patterns that were last reported, when they were counted, and the last error of each log by then, ms. */
-  reported?: {
+/** The results that are reused for a while. The functions below change them in place. */
+export type LogReports = {
+  /** The patterns, when they were counted, and the last error of each log by then, ms. */
+  patterns?: {
     readonly patterns: readonly ErrorPattern[];
     readonly atMs: number;
     readonly lastErrorsMs: ReadonlyMap<string, number>;
   };
   /** When a new kind of error was last reported ahead of that schedule, ms. */
   earlyReportMs?: number;
-};
-
-/** Creates a history without journal lines. The functions below change it in place. */
-export const newLogHistory = (files: LogHistory['files'] = new Map()): LogHistory => ({
-  files,
-  journals: new Map(),
-  withoutEchoes: createEchoFilter(),
-});
-
-const newTally = (): ErrorTally => ({ errorGroups: new Map(), ordinaryGroups: new Map() });
-
-export const addFileLines = (
-  { files }: LogHistory,
-  { log, lines, coverage }: MeasurementOf<'file-lines'>,
-): void => {
-  const tally = files.get(log) ?? newTally();
-  const past = tally.past ? { ...tally.past, unread: [...tally.past.unread, ...coverage.unread] } : coverage;
-  files.set(log, { ...tally, past });
-  countLines(tally, createEchoFilter()(lines));
-};
-
-/** Replaces the tally of a service with a new one that counts these lines. */
-export const replaceJournal = (
-  history: LogHistory,
-  { log, lines, past }: MeasurementOf<'journal-history'>,
-): void => {
-  const tally = { ...newTally(), past, queriedUntilMs: lines.at(-1)?.atMs ?? 0 };
-  countLines(tally, history.withoutEchoes(lines));
-  history.journals.set(log, tally);
-};
-
-export const addJournalLines = (
-  { journals, withoutEchoes }: LogHistory,
-  { lines, logs }: MeasurementOf<'journal-lines'>,
-): void => {
-  for (const [unit, unitLines] of Map.groupBy(withoutEchoes(lines), (line) => line.unit)) {
-    const log = logs.get(unit);
-    if (log === undefined) continue;
-    const tally = journals.getOrInsertComputed(log, () => ({ ...newTally(), queriedUntilMs: 0 }));
-    countLines(
-      tally,
-      unitLines.filter(({ atMs }) => atMs > tally.queriedUntilMs),
-    );
-  }
+  /** The new kinds of lines, their time on the node's wall clock, and the revision of the history by then. */
+  newKinds?: { readonly lines: readonly NewLine[]; readonly atMs: number; readonly revision: number };
 };
 
 /** The services whose lines have begun to repeat, and whose older log must show whether that is new. */
-export const journalsWithoutPast = ({ journals }: LogHistory, nodeNowMs: number): readonly UnitName[] =>
-  [...journals].flatMap(([log, tally]) =>
-    tally.past === undefined && mayRepeat(tally, nodeNowMs) ? log : [],
-  );
-
-const talliesOf = ({ journals, files }: LogHistory): readonly ErrorTally[] => [
-  ...journals.values(),
-  ...files.values(),
-];
+export const journalsWithoutPast = (history: LogHistory, nodeNowMs: number): readonly UnitName[] =>
+  watchedLogsOf(history)
+    .filter((log) => log.past === undefined && mayRepeat(log, nodeNowMs))
+    .map(({ name }) => name);
 
 const MAX_ERRORS_PER_UNIT = 8;
 
@@ -103,13 +49,13 @@ const PATTERN_LIMITS = { latest: 6, frequent: 6, everyMs: 10_000, earlyEveryMs: 
 
 const SKEW_NOISE_MS = 1000;
 
-/** The latest patterns of one log, and the most frequent of the others. */
-const notablePatterns = (patterns: readonly ErrorPattern[]): readonly ErrorPattern[] => [
-  ...patterns
+/** The latest errors of one log, and the most frequent of the others. */
+const notableSeries = (series: readonly Series[]): readonly Series[] => [
+  ...series
     .slice(0, -PATTERN_LIMITS.latest)
-    .toSorted((a, b) => b.count - a.count)
+    .toSorted((a, b) => countOf(b.bins) - countOf(a.bins))
     .slice(0, PATTERN_LIMITS.frequent),
-  ...patterns.slice(-PATTERN_LIMITS.latest),
+  ...series.slice(-PATTERN_LIMITS.latest),
 ];
 
 const byOurClock = ({ resumed, ...pattern }: ErrorPattern, skewMs: number): ErrorPattern => ({
@@ -119,43 +65,55 @@ const byOurClock = ({ resumed, ...pattern }: ErrorPattern, skewMs: number): Erro
   ...(resumed && { resumed: { ...resumed, atMs: resumed.atMs - skewMs } }),
 });
 
-const lastErrorsOf = ({ journals, files }: LogHistory): ReadonlyMap<string, number> =>
-  new Map([...journals, ...files].map(([log, tally]) => [log, lastErrorMs(tally)]));
-
 /** Whether a log has an error again after a pause. That is rare by definition, and may be the result of an action. */
-const haveErrorsResumed = (history: LogHistory): boolean =>
-  [...lastErrorsOf(history)].some(
-    ([log, lastMs]) => lastMs - (history.reported?.lastErrorsMs.get(log) ?? lastMs) > ENDED_MS,
-  );
+const haveErrorsResumed = (logs: readonly WatchedLog[], { patterns }: LogReports): boolean =>
+  logs.some((log) => lastErrorMs(log) - (patterns?.lastErrorsMs.get(log.name) ?? Infinity) > ENDED_MS);
 
 /**
  * Returns the notable error patterns of all logs, dated by our clock. A recent result is reused, unless it is empty, or
  * lacks a new kind of error or the first error after a pause.
  */
 const currentPatterns = (
-  history: LogHistory,
+  logs: readonly WatchedLog[],
+  reports: LogReports,
   { atMs, skewMs }: MeasurementOf<'logs-read'>,
 ): readonly ErrorPattern[] => {
-  const { reported } = history;
+  const { patterns: reported, earlyReportMs = 0 } = reports;
   const isRecent = reported?.patterns.length && Math.abs(atMs - reported.atMs) < PATTERN_LIMITS.everyMs;
-  if (isRecent && !haveErrorsResumed(history)) {
-    const mayReportEarly = Math.abs(atMs - (history.earlyReportMs ?? 0)) >= PATTERN_LIMITS.earlyEveryMs;
+  if (isRecent && !haveErrorsResumed(logs, reports)) {
+    const mayReportEarly = Math.abs(atMs - earlyReportMs) >= PATTERN_LIMITS.earlyEveryMs;
     const newestMs = Math.max(...reported.patterns.map(({ firstMs }) => firstMs)) + skewMs;
     // The reported times are by our clock, whose distance from the node's is measured anew each time.
-    const hasNewKind = (tally: ErrorTally): boolean => newestKindMs(tally) > newestMs + SKEW_NOISE_MS;
-    if (!mayReportEarly || !talliesOf(history).some(hasNewKind)) return reported.patterns;
-    history.earlyReportMs = atMs;
+    const isNewKind = ({ bins }: Series): boolean => (bins[0]?.fromMs ?? 0) > newestMs + SKEW_NOISE_MS;
+    if (!mayReportEarly || !logs.flatMap(errorSeriesOf).some(isNewKind)) return reported.patterns;
+    reports.earlyReportMs = atMs;
   }
-  const patterns = talliesOf(history)
-    .flatMap((tally) => notablePatterns(errorPatterns(tally)))
-    .map((pattern) => byOurClock(pattern, skewMs));
-  history.reported = { patterns, atMs, lastErrorsMs: lastErrorsOf(history) };
+  const patterns = logs
+    .flatMap((log) => notableSeries(errorSeriesOf(log)))
+    .map((series) => byOurClock(errorPatternOf(series), skewMs));
+  const lastErrorsMs = new Map(logs.map((log) => [log.name, lastErrorMs(log)]));
+  reports.patterns = { patterns, atMs, lastErrorsMs };
   return patterns;
+};
+
+/** The counts of the new kinds of lines are brought up to date this often, ms. */
+const RECOUNT_MS = 15_000;
+
+/** The last result is reused, unless it is old or an episode has begun since. */
+const currentNewKinds = (history: LogHistory, reports: LogReports, nowMs: number): readonly NewLine[] => {
+  const { revision } = history;
+  if (reports.newKinds?.revision !== revision || Math.abs(nowMs - reports.newKinds.atMs) >= RECOUNT_MS)
+    reports.newKinds = { lines: newKindsOf(history, nowMs), atMs: nowMs, revision };
+  return reports.newKinds.lines;
 };
 
 /** Returns the errors that repeat at the time of the measurement, dated by our clock. */
 export const analyseLogErrors = (
-  { logs: history, lineKinds, echoes }: Readonly<{ logs: LogHistory; lineKinds: LineKinds; echoes: Echoes }>,
+  {
+    logs: history,
+    logReports,
+    echoes,
+  }: Readonly<{ logs: LogHistory; logReports: LogReports; echoes: Echoes }>,
   measurement: MeasurementOf<'logs-read'>,
   { snapshot }: AnalysisContext,
 ): NodeResults['logErrors'] => {
@@ -163,16 +121,17 @@ export const analyseLogErrors = (
   const isEcho = findEchoes(echoes, skewMs);
   const withoutEchoes = <Line extends Pick<LogLine, 'unit' | 'text'>>(lines: readonly Line[]) =>
     lines.filter((line) => !isEcho(line));
-  const errors = talliesOf(history)
-    .flatMap((tally) => withoutEchoes(repeatingErrors(tally, atMs + skewMs)).slice(-MAX_ERRORS_PER_UNIT))
+  const logs = watchedLogsOf(history);
+  const errors = logs
+    .flatMap((log) => withoutEchoes(repeatingErrors(log, atMs + skewMs)).slice(-MAX_ERRORS_PER_UNIT))
     .map((error) => withWatchedAlias(snapshot, { ...error, sinceMs: error.sinceMs - skewMs }));
-  const patterns = withoutEchoes(currentPatterns(history, measurement)).map((pattern) =>
+  const patterns = withoutEchoes(currentPatterns(logs, logReports, measurement)).map((pattern) =>
     withWatchedAlias(snapshot, pattern),
   );
-  const silences = [...history.journals]
+  const silences = logs
     // The logs of containers are read in turns, so their lines may only be late.
-    .filter(([unit]) => !isContainer(unit))
-    .flatMap(([, tally]) => lineBeforeSilence(tally, atMs + skewMs) ?? [])
+    .filter(({ name, isFile }) => !isFile && !isContainer(name))
+    .flatMap((log) => lineBeforeSilence(log, atMs + skewMs) ?? [])
     .map((line) =>
       withWatchedAlias(snapshot, {
         ...pick(line, 'unit', 'invocation', 'text'),
@@ -180,10 +139,10 @@ export const analyseLogErrors = (
         flowBeganMs: line.flowBeganMs - skewMs,
       }),
     );
-  const newLines = withoutEchoes(newLinesOf(lineKinds, atMs + skewMs)).map((line) =>
+  const newLines = withoutEchoes(currentNewKinds(history, logReports, atMs + skewMs)).map((line) =>
     withWatchedAlias(snapshot, { ...line, atMs: line.atMs - skewMs }),
   );
-  const { summarisedUntilMs, lastCommandMs } = lineKinds;
+  const { summarisedUntilMs, lastCommandMs } = history;
   return {
     errors,
     ...(patterns.length > 0 && { patterns }),

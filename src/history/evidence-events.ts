@@ -9,7 +9,7 @@ import { silentLog } from '../diagnose/detectors/log-errors.ts';
 import { claimOf } from '../diagnose/link/claims.ts';
 import { isFault } from '../diagnose/rank.ts';
 import { causeText } from '../diagnose/reasons/cause-text.ts';
-import { templateOf } from '../logs/new-lines.ts';
+import { templateOf } from '../logs/line-kind.ts';
 import type { Cluster, ClusterEvent } from '../model/cluster.ts';
 import { type Finding, subjectShortName } from '../model/finding.ts';
 import { activeIncidentOf, oncePerCluster } from '../model/lookup.ts';

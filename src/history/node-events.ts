@@ -6,7 +6,7 @@
 
 import { changeText } from '../diagnose/clues/changes.ts';
 import { firstStartMs } from '../diagnose/clues/related-changes.ts';
-import { templateOf } from '../logs/new-lines.ts';
+import { templateOf } from '../logs/line-kind.ts';
 import { startsOrStopsUnits } from '../logs/sudo-commands.ts';
 import { unitLabel } from '../model/actions/action-name.ts';
 import type { Cluster, ClusterEvent } from '../model/cluster.ts';
@@ -28,7 +28,7 @@ type Report = {
   readonly source?: string;
   readonly unit?: UnitName;
   /** Set for a new kind of log line. */
-  readonly line?: Pick<NewLine, 'priority' | 'count' | 'file'>;
+  readonly line?: Pick<NewLine, 'priority' | 'count' | 'file' | 'isRepeating'>;
   /** The report is a command that starts or stops units, and may be listed as an action, too. */
   readonly controlsUnits?: boolean;
   /** The report belongs to the installation of the node, or plasmatop has caused it. */

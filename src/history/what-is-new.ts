@@ -6,8 +6,8 @@
 
 import { logErrors } from '../diagnose/detectors/log-errors.ts';
 import { isAgeUnknown } from '../diagnose/reasons/cause-text.ts';
+import { templateOf } from '../logs/line-kind.ts';
 import { ERROR, WARNING } from '../logs/log-types.ts';
-import { templateOf } from '../logs/new-lines.ts';
 import type { Cluster, ClusterEvent } from '../model/cluster.ts';
 import { groupsOf } from '../model/collections.ts';
 import type { NodeName } from '../model/inventory.ts';
@@ -171,11 +171,15 @@ const withoutRepetitions = (entries: readonly NewsEntry[]): readonly NewsEntry[]
   ];
 };
 
+/** Whether the event is a new kind of log line that is still logged again and again. It counts like an error. */
+const isRepeatingLine = (event: ClusterEvent): boolean =>
+  isNodeEvent(event) && event.report.line?.isRepeating === true;
+
 /** How much an entry is likely to tell: what people did and errors most, and the beginnings of symptoms least. */
 const weightOf = ({ event, severity }: NewsEntry): number => {
   if (isEvidence(event))
     return ['symptom', 'anomaly', 'guess'].includes(event.evidence.label) && !event.evidence.quote ? 0 : 2;
-  if (event.report.line) return severity === 'info' ? 1 : 2;
+  if (event.report.line) return severity === 'info' && !isRepeatingLine(event) ? 1 : 2;
   return event.report.unit === undefined ? 3 : 1;
 };
 
@@ -183,9 +187,11 @@ const weightOf = ({ event, severity }: NewsEntry): number => {
 export const isChange = ({ event }: NewsEntry): boolean =>
   isNodeEvent(event) && event.report.line === undefined;
 
-/** On a quiet day, ordinary log lines would otherwise push out the last changes. */
+/** On a quiet day, ordinary log lines would otherwise push out the last changes, and those a line that goes on. */
 const quietWeightOf = (entry: NewsEntry): number =>
-  Number(entry.severity !== 'info' || isChange(entry) || isEvidence(entry.event));
+  isRepeatingLine(entry.event)
+    ? 2
+    : Number(entry.severity !== 'info' || isChange(entry) || isEvidence(entry.event));
 
 const keyOfSource = ({ event, source }: NewsEntry): string =>
   isNodeEvent(event) && event.report.line === undefined

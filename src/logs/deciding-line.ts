@@ -24,11 +24,12 @@ import {
   statesReason,
 } from './error-line.ts';
 import { isTolerated, knownRecord } from './known-errors.ts';
+import { templateOf } from './line-kind.ts';
 import { ERROR, WARNING } from './log-types.ts';
 import { hasErrorField, hasFields, messageOf } from './message.ts';
-import { newLinesOn, templateOf } from './new-lines.ts';
 import { type LogRecord, recordsOf } from './records.ts';
 import { endedByItself, failedRun, finalRecordsOf, hasWorked, recordsOfFailure } from './runs.ts';
+import { newLinesOn } from './unusual-lines.ts';
 
 /** Words that say only that something has failed, ends or is tried again, and the small words between them. */
 const OUTCOME_WORD =

@@ -104,3 +104,7 @@ export const withoutValues = (text: string): string =>
   text
     .replace(VALUE, '***')
     .replace(/\S+/gu, (word) => (PLAIN_WORD.test(word) ? word : `${SETTING_NAME.exec(word) ?? ''}***`));
+
+/** The path without the date or number of a rotation, which is the same for all generations of a log. */
+export const unrotatedPath = (path: string): string =>
+  path.replace(/[._-]?\d{4}-?\d\d-?\d\d[\d_]*|(?:\.\d{1,3})?(?:\.(?:[gx]z|bz2|zst))?$/gu, '');

@@ -24,6 +24,8 @@ export const logSampleSchema = z.object({
   atMs: z.number(),
   /** Hashes of the lines that the unit logged while healthy; absent if the journal covers no healthy period. */
   usual: z.array(z.string()).optional(),
+  /** Hashes of the errors among them that the unit's good starts have had. */
+  ofGoodStarts: z.array(z.string()).optional(),
   /** The time of the first journal line of the unit's oldest run that worked, by our clock. */
   workedAtMs: z.number().optional(),
   /** The unit's unusual warnings and errors since the fault began, and systemd's lines, oldest first. */
@@ -70,6 +72,8 @@ const newLineSchema = logLineSchema.pick({ unit: true, priority: true, file: tru
   text: z.string(),
   /** A large count is rounded down, so that a steady line does not change the facts all the time. */
   count: z.number(),
+  /** The line is still logged again and again. */
+  isRepeating: z.boolean().optional(),
 });
 /** A kind of line that a unit has not logged before. */
 export type NewLine = Shape<typeof newLineSchema>;

@@ -4,7 +4,7 @@
  */
 
 import { SILENCE } from '../../analyse/episodes.ts';
-import { errorLogOf, errorsSince, firstErrorsBetween } from '../../analyse/error-tally.ts';
+import { errorLogOf, errorsSince, firstErrorsBetween } from '../../analyse/log-history/error-patterns.ts';
 import { canTakeOver } from '../../diagnose/health/serving.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
 import { logErrorsOf } from '../../diagnose/signals/log-errors.ts';

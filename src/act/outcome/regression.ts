@@ -3,12 +3,12 @@
  * and its worker processes. Health checks query only some ports, and a program may pass them while all its work fails.
  */
 
-import { errorsSince, firstErrorsBetween } from '../../analyse/error-tally.ts';
+import { errorsSince, firstErrorsBetween } from '../../analyse/log-history/error-patterns.ts';
 import { failedReloadsOn } from '../../diagnose/signals/after-actions.ts';
 import { bestErrorMessage } from '../../logs/deciding-line.ts';
 import { isAboutRequest, isErrorText } from '../../logs/error-line.ts';
+import { templateOf } from '../../logs/line-kind.ts';
 import { ERROR } from '../../logs/log-types.ts';
-import { templateOf } from '../../logs/new-lines.ts';
 import type { Plan, Verb } from '../../model/action.ts';
 import { isGoodOutcome } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';

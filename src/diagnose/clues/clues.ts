@@ -5,8 +5,8 @@
  */
 
 import { blamesPeer } from '../../logs/error-line.ts';
+import { templateOf } from '../../logs/line-kind.ts';
 import { messageOf } from '../../logs/message.ts';
-import { templateOf } from '../../logs/new-lines.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { EvidenceGrade, Finding } from '../../model/finding.ts';
 import type { NodeName } from '../../model/inventory.ts';

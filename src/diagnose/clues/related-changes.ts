@@ -4,7 +4,7 @@
  */
 
 import { CLOCK_UNCERTAINTY_MS, localTimeAt } from '../../facts/node-clock.ts';
-import { sampleOn } from '../../logs/new-lines.ts';
+import { sampleOn } from '../../logs/unusual-lines.ts';
 import { changeSubject, mentionsAnyUnit } from '../../model/change-subjects.ts';
 import type { Cluster, ClusterFacts } from '../../model/cluster.ts';
 import { type Finding, subjectNode } from '../../model/finding.ts';

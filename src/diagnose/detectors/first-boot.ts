@@ -6,7 +6,7 @@
  * instance has `stoppedWith` if it was left behind, and `missingStep` names the step that it lacks.
  */
 
-import { templateOf } from '../../logs/new-lines.ts';
+import { templateOf } from '../../logs/line-kind.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import type { Cluster, ClusterHealth, NodeState, StepState } from '../../model/cluster.ts';
 import { type Group, groupsOf, unanimous } from '../../model/collections.ts';

@@ -3,7 +3,7 @@
  * stopped or is still starting. Each has the steps that would start the unit again.
  */
 
-import { newLinesOn } from '../../logs/new-lines.ts';
+import { newLinesOn } from '../../logs/unusual-lines.ts';
 import { targetPhrase } from '../../model/actions/action-name.ts';
 import type { Cluster, ClusterHealth, InstanceState } from '../../model/cluster.ts';
 import { isContainer } from '../../model/containers.ts';

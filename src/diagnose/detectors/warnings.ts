@@ -7,7 +7,7 @@ import { claimsIn } from '../../facts/fold-facts.ts';
 import { certificateNames } from '../../facts/health-response.ts';
 import { CLOCK_UNCERTAINTY_MS, nodeTimeAt } from '../../facts/node-clock.ts';
 import { messageOf } from '../../logs/message.ts';
-import { newLinesOn } from '../../logs/new-lines.ts';
+import { newLinesOn } from '../../logs/unusual-lines.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import { gapSentence } from '../../model/blind-spot.ts';
 import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';

@@ -1,8 +1,8 @@
 /** Chooses the follow-ups for a node: the things that the errors of its units name, and its full disks. Pure. */
 
 import { errorTopicOf, unexecutedProgram } from '../../logs/known-errors.ts';
-import { newLinesOn } from '../../logs/new-lines.ts';
 import { finalRecordsOf, mayHaveHadClients } from '../../logs/runs.ts';
+import { newLinesOn } from '../../logs/unusual-lines.ts';
 import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
 import { isContainer } from '../../model/containers.ts';
 import {

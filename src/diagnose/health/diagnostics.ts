@@ -4,7 +4,7 @@
  * peers and dependencies on other nodes. These distinguish faults that look the same to a health check. Pure.
  */
 
-import { newLinesOn } from '../../logs/new-lines.ts';
+import { newLinesOn } from '../../logs/unusual-lines.ts';
 import type { CheckFacts, ClusterHealth, InstanceState } from '../../model/cluster.ts';
 import type { ListeningSocket, UnitDiagnostics } from '../../model/diagnostics.ts';
 import type { PortHolder } from '../../model/follow-up-schema.ts';

@@ -6,8 +6,8 @@
 
 import { localTimeAt } from '../../facts/node-clock.ts';
 import { blamesNode } from '../../logs/known-errors.ts';
-import { newLinesOn } from '../../logs/new-lines.ts';
 import { finalRecordsOf } from '../../logs/runs.ts';
+import { newLinesOn } from '../../logs/unusual-lines.ts';
 import type { ClusterFacts, InstanceState } from '../../model/cluster.ts';
 import { changesOn } from '../../model/lookup.ts';
 import type { ManifestPart, UnitManifest } from '../../model/manifest.ts';

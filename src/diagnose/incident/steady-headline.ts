@@ -3,7 +3,7 @@
  * sentence waits. The colour, the impact, the causes and the steps are always current. Pure.
  */
 
-import { templateOf } from '../../logs/new-lines.ts';
+import { templateOf } from '../../logs/line-kind.ts';
 import type { Cluster, Headline } from '../../model/cluster.ts';
 import { type Finding, hasOnlyAnomaly } from '../../model/finding.ts';
 import { instancesAmong } from '../../model/lookup.ts';

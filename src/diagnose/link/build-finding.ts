@@ -4,7 +4,7 @@
  * reports; a finding is the complete record that the screen and the commands read. Pure.
  */
 
-import { templateOf } from '../../logs/new-lines.ts';
+import { templateOf } from '../../logs/line-kind.ts';
 import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
 import { pick, unanimous } from '../../model/collections.ts';
 import type { Finding, FindingRole } from '../../model/finding.ts';

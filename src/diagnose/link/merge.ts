@@ -3,7 +3,7 @@
  * is one problem. So are several services that fail on one node in the same way and at the same time. Pure.
  */
 
-import { templateOf } from '../../logs/new-lines.ts';
+import { templateOf } from '../../logs/line-kind.ts';
 import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
 import { groupsOf } from '../../model/collections.ts';
 import { instancesAmong } from '../../model/lookup.ts';

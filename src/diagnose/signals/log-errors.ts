@@ -5,7 +5,7 @@
  */
 
 import { SILENCE } from '../../analyse/episodes.ts';
-import { errorsSince } from '../../analyse/error-tally.ts';
+import { errorsSince } from '../../analyse/log-history/error-patterns.ts';
 import { isAboutBackend } from '../../logs/backend-events.ts';
 import { bestErrorMessage, errorLine } from '../../logs/deciding-line.ts';
 import {
@@ -18,8 +18,8 @@ import {
 } from '../../logs/error-line.ts';
 import { ERROR, INFO } from '../../logs/log-types.ts';
 import { messageOf } from '../../logs/message.ts';
-import { newLinesOn, newRecordsAt } from '../../logs/new-lines.ts';
 import { endedByItself } from '../../logs/runs.ts';
+import { newLinesOn, newRecordsAt } from '../../logs/unusual-lines.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
 import { DOCKER_UNITS } from '../../model/containers.ts';

@@ -4,9 +4,9 @@
  */
 
 import { blamesPeer, levelOf, statesReason } from '../../logs/error-line.ts';
+import { templateOf } from '../../logs/line-kind.ts';
 import { ERROR } from '../../logs/log-types.ts';
 import { messageOf } from '../../logs/message.ts';
-import { templateOf } from '../../logs/new-lines.ts';
 import type { Cluster, ClusterHealth, InstanceState } from '../../model/cluster.ts';
 import type { Finding } from '../../model/finding.ts';
 import type { NodeName } from '../../model/inventory.ts';

@@ -5,7 +5,7 @@
  * also decides whether a member may be started to join its group. Pure.
  */
 
-import { sampleOn } from '../../logs/new-lines.ts';
+import { sampleOn } from '../../logs/unusual-lines.ts';
 import { fieldsOf } from '../../model/checks/kinds.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import { instanceSubject } from '../../model/finding.ts';

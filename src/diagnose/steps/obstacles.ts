@@ -16,8 +16,8 @@ import {
   setupError,
   unexecutedProgram,
 } from '../../logs/known-errors.ts';
-import { type LogFacts, newLinesOn } from '../../logs/new-lines.ts';
 import { endedByItself, finalRecordsOf, hasWorked, mayHaveHadClients } from '../../logs/runs.ts';
+import { type LogFacts, newLinesOn } from '../../logs/unusual-lines.ts';
 import { targetShortName } from '../../model/actions/action-name.ts';
 import type { Cluster, ClusterFacts } from '../../model/cluster.ts';
 import { groupsOf } from '../../model/collections.ts';

@@ -6,13 +6,14 @@
 import { hasStatus } from '../../logs/access/layout.ts';
 import { parseFormat } from '../../logs/access/notations.ts';
 import type { OutcomeRule } from '../../logs/access/outcome.ts';
+import { unrotatedPath } from '../../logs/file-lines.ts';
 import type { AccessLogSetting } from '../../model/server-configuration.ts';
 import { formatAge } from '../../model/text/durations.ts';
 import type { UnitName } from '../../model/topology.ts';
 import type { BlindSpotReason } from '../collect/blind-spots.ts';
 import type { ServerConfiguration } from '../servers/types.ts';
 import { type FoundLogs, isNamedBy } from './finder.ts';
-import { type LogFile, unrotatedPath } from './follow.ts';
+import type { LogFile } from './follow.ts';
 import { FOREIGN_LINK, isSafePath } from './listing.ts';
 import type { KnownServer } from './log-formats.ts';
 import type { RangeContent } from './read-ranges.ts';

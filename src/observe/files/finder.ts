@@ -5,6 +5,7 @@
  */
 
 import { posix } from 'node:path';
+import { unrotatedPath } from '../../logs/file-lines.ts';
 import { isFrontPage } from '../../model/checks/kinds.ts';
 import { isContainer } from '../../model/containers.ts';
 import type { AccessLogSetting, LogSyntax } from '../../model/server-configuration.ts';
@@ -14,7 +15,7 @@ import type { Topology, UnitName } from '../../model/topology.ts';
 import type { Command } from '../collect/parts.ts';
 import type { NodeShell } from '../collect/shell.ts';
 import { readServers, type Server } from '../servers/read-servers.ts';
-import { isCompressed, isNamedLikeAccessLog, type LogFile, unrotatedPath } from './follow.ts';
+import { isCompressed, isNamedLikeAccessLog, type LogFile } from './follow.ts';
 import {
   ANY_DAYS,
   isSafePath,

@@ -3,6 +3,7 @@
  * its inode, so it is read to its end after a rotation has renamed it.
  */
 
+import { unrotatedPath } from '../../logs/file-lines.ts';
 import type { AccessLogSetting } from '../../model/server-configuration.ts';
 import type { UnitName } from '../../model/topology.ts';
 import type { NodeShell } from '../collect/shell.ts';
@@ -47,10 +48,6 @@ export const isCompressed = (path: string): boolean => /\.(?:[gx]z|bz2|zst|lz4|z
 
 export const isNamedLikeAccessLog = (path: string): boolean =>
   /access/iu.test(path.slice(path.lastIndexOf('/')));
-
-/** The path without the date or number of a rotation, which is the same for all generations of a log. */
-export const unrotatedPath = (path: string): string =>
-  path.replace(/[._-]?\d{4}-?\d\d-?\d\d[\d_]*|(?:\.\d{1,3})?(?:\.(?:[gx]z|bz2|zst))?$/gu, '');
 
 /**
  * Whether a file is an earlier generation of its log. Some servers write to a name with a date, so a suffix is not

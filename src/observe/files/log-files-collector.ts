@@ -4,9 +4,9 @@
  * cannot be read are reported as blind spots.
  */
 
-import { lastErrorMs } from '../../analyse/error-tally.ts';
+import { lastErrorMs, watchedLogsOf } from '../../analyse/log-history/watched-logs.ts';
 import { INTERVAL_MS } from '../../analyse/request-series.ts';
-import { fileEntries } from '../../logs/file-lines.ts';
+import { fileEntries, unrotatedPath } from '../../logs/file-lines.ts';
 import { isHttp } from '../../model/checks/kinds.ts';
 import { pick } from '../../model/collections.ts';
 import { isContainer } from '../../model/containers.ts';
@@ -34,7 +34,6 @@ import {
   RANGE_BYTES,
   rangesToRead,
   readContents,
-  unrotatedPath,
 } from './follow.ts';
 import { configuredFormats, knownServer, runsApplications } from './log-formats.ts';
 import { fileNamesOfUnit } from './owner.ts';
@@ -396,7 +395,7 @@ const expireServers = ({ clock }: CollectorRun, state: State, runningUnits: stri
 const isBusy = ({ analysis, clock }: CollectorRun, { nowMs }: FoundLogs): boolean =>
   [...analysis.requests.values()].some(
     ({ recent, delayMs }) => clock.now() - (recent.at(-1)?.atMs ?? 0) < IDLE_MS + delayMs,
-  ) || [...analysis.logs.files.values()].some((tally) => nowMs - lastErrorMs(tally) < IDLE_MS);
+  ) || watchedLogsOf(analysis.logs).some((log) => log.isFile && nowMs - lastErrorMs(log) < IDLE_MS);
 
 export const logFilesCollector = defineCollector({
   name: 'traffic',

@@ -3,7 +3,7 @@
  * episode of a kind, so a long past is cheap, and a unit that logs much displaces no other.
  */
 
-import { EPISODE_PAUSE_MS } from '../../analyse/line-kinds.ts';
+import { EPISODE_PAUSE_MS } from '../../analyse/log-history/kinds.ts';
 import { parseRecord } from '../../logs/journal-record.ts';
 import { SUDO_SOURCE } from '../../logs/log-types.ts';
 import type { LineEpisode } from '../../model/measurement-schema.ts';
@@ -101,7 +101,7 @@ export const readJournalSummary = async (
   streamedUnits: readonly UnitName[],
   hasFailed: boolean,
 ): Promise<boolean> => {
-  const { summarisedUntilMs } = run.analysis.lineKinds;
+  const { summarisedUntilMs } = run.analysis.logs;
   const earliestMs = nodeNowMs - (hasFailed ? PAST_MS.short : PAST_MS.long);
   // The node's clock may have been set back.
   const sinceMs = Math.min(nodeNowMs, Math.max(summarisedUntilMs ?? earliestMs, earliestMs) + 1);

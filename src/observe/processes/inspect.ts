@@ -1,6 +1,6 @@
 /** Reads the state that is compared before and after an action: listening ports, and the log and processes of units. */
 
-import { errorLogOf } from '../../analyse/error-tally.ts';
+import { errorLogOf } from '../../analyse/log-history/error-patterns.ts';
 import { reportsFailure } from '../../logs/error-line.ts';
 import { redactLogLine } from '../../logs/file-lines.ts';
 import { messageOf } from '../../logs/message.ts';

@@ -3,9 +3,8 @@
  * logged errors by pattern, and the backend servers of a load balancer. Pure.
  */
 
-import { groupOf } from '../../analyse/error-tally.ts';
 import { failedShareOf, instanceTraffic } from '../../diagnose/signals/requests.ts';
-import { templateOf } from '../../logs/new-lines.ts';
+import { stemOf } from '../../logs/line-kind.ts';
 import { serversOf } from '../../model/checks/kinds.ts';
 import type { BackendServer } from '../../model/checks/response-schema.ts';
 import type { InstanceState } from '../../model/cluster.ts';
@@ -92,10 +91,7 @@ export const hasErrors = (state: AppState, { instances }: PaneScope): boolean =>
  * One row for each pattern of a service, over all nodes. Errors that still occur come first, the frequent ones on top.
  */
 export const errorRows = (state: AppState, { instances }: PaneScope): readonly ErrorRow[] => {
-  const groups = groupsOf(
-    patternsOf(state, instances),
-    ({ service, text }) => `${service} ${groupOf(templateOf(text))}`,
-  );
+  const groups = groupsOf(patternsOf(state, instances), ({ service, text }) => `${service} ${stemOf(text)}`);
   const rows = groups.map((patterns) => ({
     ...pick(patterns[0], 'service', 'text'),
     nodes: [...new Set(patterns.map(({ node }) => node))].sort(),

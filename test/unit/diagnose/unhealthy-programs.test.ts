@@ -8,7 +8,7 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { planAction } from '../../../src/act/plan/plan.ts';
 import { nextSteps } from '../../../src/diagnose/next-steps.ts';
-import { sampleOf } from '../../../src/logs/new-lines.ts';
+import { sampleOf } from '../../../src/logs/unusual-lines.ts';
 import type { ProbeResult } from '../../../src/model/observation.ts';
 import { knownSoftwareNamed, recordedResult } from '../../helpers/known-software.ts';
 import {

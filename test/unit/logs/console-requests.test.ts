@@ -10,7 +10,7 @@ import {
   NONEXISTENT_PATH,
 } from '../../../src/logs/console-requests.ts';
 import { isError, reportsFailure } from '../../../src/logs/error-line.ts';
-import { sampleOf } from '../../../src/logs/new-lines.ts';
+import { sampleOf } from '../../../src/logs/unusual-lines.ts';
 import type { LogLine } from '../../../src/model/observation.ts';
 
 const linesOf = (texts: readonly string[], fromMs = 0, unit = 'site.service'): LogLine[] =>

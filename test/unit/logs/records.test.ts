@@ -5,7 +5,7 @@
 
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { countLines } from '../../../src/analyse/error-tally.ts';
+import { countLines } from '../../../src/analyse/log-history/error-patterns.ts';
 import { LOG_LINES_KEPT } from '../../../src/facts/pushed-events.ts';
 import { errorLine, recordToShow } from '../../../src/logs/deciding-line.ts';
 import { mayExplain } from '../../../src/logs/error-line.ts';

@@ -13,7 +13,7 @@ import { tmpdir, userInfo } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { newNodeAnalysis } from '../../../../src/analyse/analyse.ts';
-import { repeatingErrors } from '../../../../src/analyse/error-tally.ts';
+import { repeatingErrors } from '../../../../src/analyse/log-history/error-patterns.ts';
 import { builtinTopology } from '../../../../src/config/topology/builtin.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import { remoteCommand } from '../../../../src/model/text/shell-quote.ts';

@@ -4,7 +4,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { clientVerifier } from '../../../../src/act/outcome/clients.ts';
 import { succeeded } from '../../../../src/act/outcome/goal.ts';
 import { runVerifier } from '../../../../src/act/outcome/verifier.ts';
-import { ENDED_MS } from '../../../../src/analyse/error-tally.ts';
+import { ENDED_MS } from '../../../../src/analyse/log-history/error-patterns.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import type { Cluster } from '../../../../src/model/cluster.ts';
 import { serviceByName } from '../../../../src/model/topology/graph.ts';

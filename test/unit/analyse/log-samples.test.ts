@@ -8,13 +8,8 @@ import { describe, expect, test } from 'vitest';
 import { agedLinesOf } from '../../../src/analyse/log-samples.ts';
 import { nextSteps } from '../../../src/diagnose/next-steps.ts';
 import { parseRecords } from '../../../src/logs/journal-record.ts';
-import {
-  type AgedLine,
-  type FaultOnset,
-  sampleOf,
-  templateOf,
-  withFileLines,
-} from '../../../src/logs/new-lines.ts';
+import { templateOf } from '../../../src/logs/line-kind.ts';
+import { type AgedLine, type FaultOnset, sampleOf, withFileLines } from '../../../src/logs/unusual-lines.ts';
 import type { Observation, UnitFacts } from '../../../src/model/observation.ts';
 import { journalExcerptOf } from '../../../src/observe/journal/log-samples.ts';
 import { READ_LOG, restartStep } from '../../helpers/screen-text.ts';

@@ -9,7 +9,7 @@ import {
   type ErrorTally,
   lineBeforeSilence,
   repeatingErrors,
-} from '../../../src/analyse/error-tally.ts';
+} from '../../../src/analyse/log-history/error-patterns.ts';
 
 const MINUTE = 60;
 const HOUR = 3600;
