@@ -4,9 +4,8 @@
  * its numbers and ids. No I/O.
  */
 
-import { ACCESS_STATUS, isError, levelOf, reportsFailure } from '../logs/error-line.ts';
+import { ACCESS_STATUS, isError, reportsFailure } from '../logs/error-line.ts';
 import { redactLogLine } from '../logs/file-lines.ts';
-import { WARNING } from '../logs/log-types.ts';
 import { messageOf } from '../logs/message.ts';
 import { templateOf } from '../logs/new-lines.ts';
 import { recordsOf } from '../logs/records.ts';
@@ -21,6 +20,7 @@ import {
   SILENCE,
   unusualEpisode,
 } from './episodes.ts';
+import type { LoggedKind } from './lost-success.ts';
 
 /** The line that represents a group, its whole template, and when a line with that template was last logged. */
 type Quote = { readonly line: LogLine; readonly template: string; readonly lastMs: number };
@@ -49,8 +49,8 @@ const GROUP_WORDS = 8;
 const DISSIMILAR_GROUP = '*';
 /** The group of all requests that have succeeded, which are never quoted. */
 const REQUESTS_GROUP = '/';
-/** A line is steady after `bins` bins, and has stopped after `pauses` average pauses, but not before `minMs`. */
-const STEADY_LINE = { bins: 10, pauses: 10, minMs: 20_000 };
+/** A steady line has not stopped before `minMs`. */
+const STEADY_LINE = { minMs: 20_000 };
 
 /** Keeps the quoted line while its message recurs, so that the screen does not flicker, and replaces it afterwards. */
 const nextQuote = (quote: Quote | undefined, line: LogLine, template: string): Quote => {
@@ -146,29 +146,17 @@ const repeatingIn = (
     }));
 };
 
-/** Whether a steady line, which was at least a quarter of the ordinary ones, has been missing since about `sinceMs`. */
-const hasUsualStopped = ({ ordinaryGroups }: ErrorTally, sinceMs: number, nowMs: number): boolean => {
-  const histograms = [...ordinaryGroups.values()].map(({ bins }) => bins);
-  const steadyHistograms = histograms.filter(
-    (bins) => bins.length >= STEADY_LINE.bins && countOf(bins) >= countOf(histograms.flat()) / 4,
-  );
-  return steadyHistograms.some((bins) => {
-    const firstMs = bins[0]?.fromMs ?? 0;
-    const lastMs = bins.at(-1)?.toMs ?? 0;
-    const silenceMs = Math.max(STEADY_LINE.minMs, (STEADY_LINE.pauses * (lastMs - firstMs)) / countOf(bins));
-    return Math.abs(sinceMs - lastMs) < silenceMs / 2 && nowMs - lastMs > silenceMs;
-  });
-};
-
 /** The errors that repeat at `nowMs`. */
-export const repeatingErrors = (tally: ErrorTally, nowMs: number): RepeatingError[] => {
-  const newOrdinaryLines = repeatingIn(tally.ordinaryGroups, tally.past, nowMs).filter(({ isNew }) => isNew);
-  // A new release may only have changed the wording of its usual lines.
-  const isReworded = newOrdinaryLines.some(({ text }) => levelOf(text) !== WARNING);
-  return repeatingIn(tally.errorGroups, tally.past, nowMs).map((error) => {
-    return { ...error, hasReplacedUsual: !isReworded && hasUsualStopped(tally, error.sinceMs, nowMs) };
-  });
-};
+export const repeatingErrors = (tally: ErrorTally, nowMs: number): readonly RepeatingError[] =>
+  repeatingIn(tally.errorGroups, tally.past, nowMs);
+
+/** Every kind of line in the tally, for lost-success.ts. */
+export const loggedKinds = ({ errorGroups, ordinaryGroups }: ErrorTally): readonly LoggedKind[] =>
+  [errorGroups, ordinaryGroups].flatMap((series) =>
+    [...series].flatMap(([group, { bins, quote }]) =>
+      group === DISSIMILAR_GROUP ? [] : { bins, line: quote.line, isError: series === errorGroups },
+    ),
+  );
 
 /** The groups of errors, the most recently logged last. */
 export const errorPatterns = ({ errorGroups }: ErrorTally): readonly ErrorPattern[] =>

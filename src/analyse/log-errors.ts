@@ -17,11 +17,13 @@ import {
   errorPatterns,
   lastErrorMs,
   lineBeforeSilence,
+  loggedKinds,
   mayRepeat,
   newestKindMs,
   repeatingErrors,
 } from './error-tally.ts';
 import type { LineKinds } from './line-kinds.ts';
+import { lostSuccessOf, mayHaveLostSuccess } from './lost-success.ts';
 import { newLinesOf } from './new-lines.ts';
 
 export type LogHistory = {
@@ -88,7 +90,10 @@ export const addJournalLines = (
 /** The services whose lines have begun to repeat, and whose older log must show whether that is new. */
 export const journalsWithoutPast = ({ journals }: LogHistory, nodeNowMs: number): readonly UnitName[] =>
   [...journals].flatMap(([log, tally]) =>
-    tally.past === undefined && mayRepeat(tally, nodeNowMs) ? log : [],
+    tally.past === undefined &&
+    (mayRepeat(tally, nodeNowMs) || mayHaveLostSuccess(loggedKinds(tally), nodeNowMs))
+      ? log
+      : [],
   );
 
 const talliesOf = ({ journals, files }: LogHistory): readonly ErrorTally[] => [
@@ -169,6 +174,12 @@ export const analyseLogErrors = (
   const patterns = withoutEchoes(currentPatterns(history, measurement)).map((pattern) =>
     withWatchedAlias(snapshot, pattern),
   );
+  const lostSuccesses = talliesOf(history)
+    .flatMap((tally) => {
+      const kinds = loggedKinds(tally).filter(({ line }) => !isEcho(line));
+      return lostSuccessOf(kinds, tally.past, atMs + skewMs) ?? [];
+    })
+    .map((loss) => withWatchedAlias(snapshot, { ...loss, sinceMs: loss.sinceMs - skewMs }));
   const silences = [...history.journals]
     // The logs of containers are read in turns, so their lines may only be late.
     .filter(([unit]) => !isContainer(unit))
@@ -187,6 +198,7 @@ export const analyseLogErrors = (
   return {
     errors,
     ...(patterns.length > 0 && { patterns }),
+    ...(lostSuccesses.length > 0 && { lostSuccesses }),
     ...(silences.length > 0 && { silences }),
     ...(newLines.length > 0 && { newLines }),
     ...(summarisedUntilMs !== undefined && { lastCommandMs: lastCommandMs && lastCommandMs - skewMs }),

@@ -1,5 +1,6 @@
 /** The schemas of the log lines of units, and of the samples and repeating errors that are derived from them. */
 import * as z from 'zod';
+import { lostSuccessSchema } from './lost-success.ts';
 import type { Shape } from './schema.ts';
 
 export const logLineSchema = z.object({
@@ -40,7 +41,7 @@ const repeatingErrorSchema = logLineSchema
     perMinute: z.number(),
     /** False if the unit's log does not go back far enough to prove that the error is new. */
     isNew: z.boolean(),
-    /** A line that the unit used to log steadily stopped when this error began. */
+    /** Only in older recordings: a line that the unit used to log steadily stopped when this error began. */
     hasReplacedUsual: z.boolean().optional(),
   });
 /** An error that a unit logs repeatedly, with one example line. */
@@ -85,6 +86,8 @@ export const logErrorsSchema = z.object({
   lastCommandMs: z.number().optional(),
   /** All recent errors, also the usual ones. Absent if there are none. */
   patterns: z.array(errorPatternSchema).optional(),
+  /** The logs whose usual lines of success have stopped or become rare. Absent if there are none. */
+  lostSuccesses: z.array(lostSuccessSchema).optional(),
   /** The units whose steady flow of lines has stopped at `sinceMs`. Recordings omit `text`, which is the last line. */
   silences: z
     .array(

@@ -64,7 +64,11 @@ export const logErrors: Detector = {
       );
       const sinceMs = Math.min(...serviceErrors.map((error) => error.sinceMs));
       const title = serviceTitle(cluster.topology, service);
-      const usualLinesStopped = serviceErrors.some((error) => error.hasReplacedUsual);
+      const usualLinesStopped = serviceErrors.some(
+        ({ hasReplacedUsual, node, unit }) =>
+          hasReplacedUsual ??
+          cluster.facts.logErrors.get(node)?.lostSuccesses?.some((loss) => loss.unit === unit),
+      );
       const isConfirmed = usualLinesStopped || serviceErrors.some(({ instance }) => instance?.unit?.crashes);
       const role = escalatedRole(isConfirmed, cluster);
       const confirmationText = usualLinesStopped ? ', and its usual lines have stopped' : ', and has crashed';

@@ -209,23 +209,6 @@ test.each([
   expect(errorsOf(repeatedLines(text, MINUTE))).toEqual([]);
 });
 
-const ROUTINE_LINES = repeatedLines('mail was sent', 10 * MINUTE, MINUTE);
-
-test.each([
-  [true, 'stopped as the errors began', ROUTINE_LINES],
-  [false, 'go on', repeatedLines('mail was sent', 10 * MINUTE)],
-  [false, 'stopped long before', repeatedLines('mail was sent', HOUR, 50 * MINUTE)],
-  [false, 'are rare', repeatedLines('mail was sent', 2 * HOUR, MINUTE, 10 * MINUTE)],
-  [false, 'have a new wording', [...ROUTINE_LINES, ...repeatedLines('delivered a message', MINUTE)]],
-])(
-  'sets hasReplacedUsual to %s on a repeating error if the routine log lines of the unit %s',
-  (hasReplacedUsual, _, routineLines) => {
-    expect(errorsOf([...routineLines, ...repeatedLines(TOO_MANY_CLIENTS, MINUTE)])).toMatchObject([
-      { text: TOO_MANY_CLIENTS, hasReplacedUsual },
-    ]);
-  },
-);
-
 test('repeatingErrors leaves out a new line that is no error, and routine and access log lines', () => {
   const tally = tallyOf([
     ...repeatedLines('mail was sent', 30 * HOUR, 0, 30),
