@@ -76,7 +76,8 @@ const errorClues = (errors: readonly NodeError[], { atMs, nodes: allNodes }: Clu
           const { text = '', perMinute, sinceMs = atMs } = occurrences[0] ?? {};
           const nodes = [...new Set(occurrences.map(({ node }) => node))].toSorted();
           const quote = messageOf(text);
-          const rateText = `${perMinute}/min for ${formatAge(atMs - sinceMs)}`;
+          const age = formatAge(atMs - sinceMs);
+          const rateText = perMinute ? `${perMinute}/min for ${age}` : `${age} ago`;
           const clue: Clue = {
             label: 'log',
             grade: CLUE_GRADES.log,

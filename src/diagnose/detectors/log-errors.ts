@@ -1,11 +1,11 @@
 /**
- * Detects services that pass their checks, but keep logging a new error. On its own, that is an anomaly: the header no
- * longer says "healthy", but nothing turns yellow. It is a fault only if the unit has also crashed or its usual log
- * lines have stopped.
+ * Detects services that pass their checks, but keep logging a new error. The usual lines of the log decide what that
+ * means. If they stop with it, or the unit has crashed, it is a fault. While they go on, it is harmless. Without such
+ * evidence, it is an anomaly: the header no longer says "healthy", but nothing turns yellow.
  */
 
 import { messageOf } from '../../logs/message.ts';
-import type { ClusterHealth } from '../../model/cluster.ts';
+import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
 import { groupsOf } from '../../model/collections.ts';
 import { instanceSubject } from '../../model/finding.ts';
 import { isUnhealthy, membersOf, suspectInstances } from '../../model/lookup.ts';
@@ -22,8 +22,10 @@ import {
   isFromEarlierRun,
   LOG_ERRORS,
   logErrorsOf,
+  type NodeError,
   rejectsAllRequests,
 } from '../signals/log-errors.ts';
+import { isOfPresentRun, lostLinesText } from '../signals/lost-success.ts';
 import { failingRequests } from '../signals/requests.ts';
 import { readLogAdvice } from '../steps/proposal.ts';
 import type { Detection, Detector } from './detector.ts';
@@ -42,61 +44,115 @@ const escalatedRole = (isConfirmed: boolean, cluster: ClusterHealth): Detection[
   return isConfirmed ? 'symptom' : undefined;
 };
 
+/** Whether the error keeps its service from being called healthy. Beside a fault, even a harmless one may be a clue. */
+const isReported = (error: NodeError, cluster: ClusterHealth): boolean => {
+  const { instance, isHarmless } = error;
+  if (!contradictsHealth(error, cluster) || (instance?.verdict ?? 'ok') !== 'ok') return false;
+  if (isFromEarlierRun(cluster, error)) return false;
+  return (
+    !isHarmless ||
+    Boolean(instance?.unit?.crashes) ||
+    rejectsAllRequests(instance, cluster) ||
+    hasOtherFault(cluster)
+  );
+};
+
+/** The first of the errors on each node, in the order of the inventory. */
+const firstPerNode = (errors: readonly NodeError[], cluster: ClusterHealth): readonly NodeError[] =>
+  [...cluster.nodes.keys()].flatMap((name) => errors.find(({ node }) => node === name) ?? []);
+
+/** The fields that all findings about the errors of one service have. */
+const commonFields = (service: string, errors: readonly NodeError[], cluster: ClusterHealth): Detection => {
+  const sinceMs = Math.min(...errors.map((error) => error.sinceMs));
+  return {
+    subjects: firstPerNode(errors, cluster).map(errorSubject),
+    services: [service],
+    subjectLabel: service,
+    isUnexplained: true,
+    sinceMs,
+    predatesConsole: sinceMs <= cluster.facts.startedAtMs,
+    changeInterval: { fromMs: sinceMs, toMs: sinceMs },
+  };
+};
+
+/** Describes the errors with which the usual lines of a service have stopped, or have become rare. */
+const describeLostWork = (
+  service: string,
+  errors: readonly NodeError[],
+  cluster: ClusterHealth,
+): Detection => {
+  const role = escalatedRole(true, cluster);
+  const lostErrors = errors.filter(({ lostLines }) => lostLines?.isLost);
+  const { lostLines } = lostErrors[0] ?? errors[0] ?? {};
+  // The service is down only if no other member may still do the work.
+  const isDown =
+    lostErrors.length > 0 &&
+    membersOf(cluster, service).every((member) => lostErrors.some(({ node }) => node === member.node));
+  const instances = firstPerNode(errors, cluster).flatMap(({ instance }) => instance ?? []);
+  return {
+    ...commonFields(service, errors, cluster),
+    role,
+    priority: 'log-errors',
+    verdict: isDown && role === 'symptom' ? 'down' : 'degraded',
+    reason: { kind: 'warning', text: 'its work fails', label: 'errors', isFailing: true },
+    summary: ({ place }) =>
+      `${serviceTitle(cluster.topology, service)} logs failures in place of its work on ${place}.`,
+    impact: lostLines && lostLinesText(lostLines),
+    ...(instances.length > 0 && { advice: readLogAdvice(instances) }),
+  };
+};
+
+/** Describes errors of which it is not known what they cost. `otherCount` other services log errors, too. */
+const describeErrors = (
+  service: string,
+  errors: readonly NodeError[],
+  otherCount: number,
+  cluster: ClusterHealth,
+): Detection => {
+  const title = serviceTitle(cluster.topology, service);
+  const usualLinesStopped = errors.some((error) => error.hasReplacedUsual);
+  const isConfirmed = usualLinesStopped || errors.some(({ instance }) => instance?.unit?.crashes);
+  const role = escalatedRole(isConfirmed, cluster);
+  const confirmationText = usualLinesStopped ? ', and its usual lines have stopped' : ', and has crashed';
+  const isNew = errors.some((error) => error.isNew);
+  const rejectsAll = firstPerNode(errors, cluster).every(({ instance }) =>
+    rejectsAllRequests(instance, cluster),
+  );
+  const verb =
+    (rejectsAll && 'rejects every request') || (isNew ? 'logs new errors' : 'keeps logging errors');
+  return {
+    ...commonFields(service, errors, cluster),
+    ...(role && { role, priority: 'log-errors', impact: 'The impact on users is not known.' }),
+    ...(rejectsAll && { impact: 'All of its recent requests have got a status of 4xx.' }),
+    reason: {
+      kind: 'warning',
+      text: `${isNew ? 'new ' : ''}errors in its log`,
+      label: 'errors',
+      isFailing: isConfirmed,
+    },
+    summary: ({ place }) =>
+      otherCount === 0 || isConfirmed
+        ? `${title} ${verb} on ${place}${isConfirmed ? confirmationText : ''}.`
+        : `${title} and ${plural(otherCount, 'other service')} log ${isNew ? 'new ' : ''}errors.`,
+  };
+};
+
 /** Reports one finding for each service whose healthy instances log new errors, the most likely cause first. */
 export const logErrors: Detector = {
   kind: LOG_ERRORS,
   title: 'New errors in a log',
   condition:
-    'A service passes its checks, but keeps logging an error that it did not log before. An error that it has logged since its start counts, too, if it has no health check, or if the error names another member. In the first half hour after a boot, every such error counts.',
+    'A service passes its checks, but keeps logging an error that it did not log before. That is an alarm if its usual lines of success stop or become rare with it, and is not reported while they go on. An error that it has logged since its start counts, too, if it has no health check, or if the error names another member. In the first half hour after a boot, every such error counts.',
   role: 'anomaly',
   isTransient: true,
   detect: (cluster) => {
-    const errors = logErrorsOf(cluster).filter(
-      (error) =>
-        contradictsHealth(error, cluster) &&
-        (error.instance?.verdict ?? 'ok') === 'ok' &&
-        !isFromEarlierRun(cluster, error),
-    );
+    const errors = logErrorsOf(cluster).filter((error) => isReported(error, cluster));
     const byService = Map.groupBy(errors, ({ name }) => name);
     return [...byService].map(([service, serviceErrors]): Detection => {
-      const firstPerNode = [...cluster.nodes.keys()].flatMap(
-        (name) => serviceErrors.find(({ node }) => node === name) ?? [],
-      );
-      const sinceMs = Math.min(...serviceErrors.map((error) => error.sinceMs));
-      const title = serviceTitle(cluster.topology, service);
-      const usualLinesStopped = serviceErrors.some(
-        ({ hasReplacedUsual, node, unit }) =>
-          hasReplacedUsual ??
-          cluster.facts.logErrors.get(node)?.lostSuccesses?.some((loss) => loss.unit === unit),
-      );
-      const isConfirmed = usualLinesStopped || serviceErrors.some(({ instance }) => instance?.unit?.crashes);
-      const role = escalatedRole(isConfirmed, cluster);
-      const confirmationText = usualLinesStopped ? ', and its usual lines have stopped' : ', and has crashed';
-      const isNew = serviceErrors.some((error) => error.isNew);
-      const rejectsAll = firstPerNode.every(({ instance }) => rejectsAllRequests(instance, cluster));
-      const verb =
-        (rejectsAll && 'rejects every request') || (isNew ? 'logs new errors' : 'keeps logging errors');
-      return {
-        ...(role && { role, priority: 'log-errors', impact: 'The impact on users is not known.' }),
-        ...(rejectsAll && { impact: 'All of its recent requests have got a status of 4xx.' }),
-        subjects: firstPerNode.map(errorSubject),
-        services: [service],
-        subjectLabel: service,
-        reason: {
-          kind: 'warning',
-          text: `${isNew ? 'new ' : ''}errors in its log`,
-          label: 'errors',
-          isFailing: isConfirmed,
-        },
-        summary: ({ place }) =>
-          byService.size === 1 || isConfirmed
-            ? `${title} ${verb} on ${place}${isConfirmed ? confirmationText : ''}.`
-            : `${title} and ${plural(byService.size - 1, 'other service')} log ${isNew ? 'new ' : ''}errors.`,
-        isUnexplained: true,
-        sinceMs,
-        predatesConsole: sinceMs <= cluster.facts.startedAtMs,
-        changeInterval: { fromMs: sinceMs, toMs: sinceMs },
-      };
+      const costlyErrors = serviceErrors.filter(({ lostLines }) => lostLines !== undefined);
+      return costlyErrors.length > 0
+        ? describeLostWork(service, costlyErrors, cluster)
+        : describeErrors(service, serviceErrors, byService.size - 1, cluster);
     });
   },
 };
@@ -134,25 +190,60 @@ export const loggedCause: Detector = {
     }),
 };
 
+const HANGS_OR_IDLES = 'It may hang, or have no more work.';
+
+const locationOf = ({ service, node }: InstanceState, { topology }: ClusterHealth): string =>
+  `${serviceTitle(topology, service)} on ${node}`;
+
+/** The healthy instances that log nothing at all, after a steady flow. */
+const silentInstances = (cluster: ClusterHealth) =>
+  withInstances(cluster, cluster.facts.logErrors, ({ silences }) => silences)
+    .filter(
+      ({ instance, invocation }) => instance.verdict === 'ok' && invocation === instance.unit?.invocation,
+    )
+    .filter(({ instance }) => !isSystemOrJob(serviceByName(cluster.topology, instance.service)));
+
+/** The healthy instances whose usual lines of success have stopped without a failure, each once. */
+const idleInstances = (cluster: ClusterHealth) => {
+  const stops = withInstances(cluster, cluster.facts.logErrors, ({ lostSuccesses }) => lostSuccesses).filter(
+    ({ instance, ...loss }) =>
+      loss.state === 'stopped' &&
+      !loss.isOld &&
+      instance.verdict === 'ok' &&
+      isOfPresentRun(loss, instance.node, cluster),
+  );
+  // Any outage leaves the services behind it without work.
+  if (stops.length === 0 || hasOtherFault(cluster)) return [];
+  return groupsOf(stops, ({ instance }) => instance).map(([first]) => first);
+};
+
 export const silentLog: Detector = {
   kind: 'silent-log',
   title: 'Log has stopped',
-  condition: 'A running service has logged a steady flow of lines, and suddenly logs nothing.',
+  condition:
+    'A running service has logged a steady flow of lines, and suddenly logs nothing, or no longer its usual lines of success.',
   role: 'anomaly',
-  detect: (cluster) =>
-    withInstances(cluster, cluster.facts.logErrors, ({ silences }) => silences)
-      .filter(
-        ({ instance, invocation }) => instance.verdict === 'ok' && invocation === instance.unit?.invocation,
-      )
-      .filter(({ instance }) => !isSystemOrJob(serviceByName(cluster.topology, instance.service)))
-      .map(({ instance, sinceMs, text }) => {
-        const location = `${serviceTitle(cluster.topology, instance.service)} on ${instance.node}`;
-        return {
-          subjects: [instanceSubject(instance)],
-          summary: `${location} has logged nothing since ${formatClock(sinceMs, cluster.options.timeZone ?? 0)}, after a steady flow.`,
-          impact: 'It may hang, or have no more work.',
-          detail: text && `its last line: ${messageOf(text)}`,
-          sinceMs,
-        };
-      }),
+  detect: (cluster) => {
+    const clockOf = (ms: number): string => formatClock(ms, cluster.options.timeZone ?? 0);
+    const silences = silentInstances(cluster);
+    const stops = idleInstances(cluster).filter((stop) =>
+      silences.every(({ instance }) => instance !== stop.instance),
+    );
+    return [
+      ...silences.map(({ instance, sinceMs, text }) => ({
+        subjects: [instanceSubject(instance)],
+        summary: `${locationOf(instance, cluster)} has logged nothing since ${clockOf(sinceMs)}, after a steady flow.`,
+        impact: HANGS_OR_IDLES,
+        detail: text && `its last line: ${messageOf(text)}`,
+        sinceMs,
+      })),
+      ...stops.map(({ instance, sinceMs, usual }) => ({
+        subjects: [instanceSubject(instance)],
+        summary: `${locationOf(instance, cluster)} has logged none of its usual work since ${clockOf(sinceMs)}.`,
+        impact: HANGS_OR_IDLES,
+        detail: usual && lostLinesText(usual),
+        sinceMs,
+      })),
+    ];
+  },
 };

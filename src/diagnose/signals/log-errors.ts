@@ -44,13 +44,14 @@ import { waitObstacle } from '../follow-ups/start-type.ts';
 import { backendsOf } from '../health/backends.ts';
 import { knownFailure, surroundingsOf } from '../steps/obstacles.ts';
 import { delaysOf, withInstances } from './delays.ts';
+import { type WeighedError, weighedErrors } from './lost-success.ts';
 import { peersNamedIn } from './named-peers.ts';
 import { failingRequests, instanceTraffic } from './requests.ts';
 
 export const LOG_ERRORS = 'log-errors';
 
 /** A repeating error on a node. `name` is the service's name. `instance` is undefined for another account's unit. */
-export type NodeError = RepeatingError & {
+export type NodeError = WeighedError & {
   readonly name: string;
   readonly node: string;
   readonly instance: InstanceState | undefined;
@@ -96,8 +97,8 @@ const isReportedElsewhere = ({ instance, text }: NodeError, cluster: ClusterHeal
  * `vaguenessOf`, then by when they began, then by dependency level (dependencies first), then by severity.
  */
 export const logErrorsOf = oncePerCluster((cluster): readonly NodeError[] => {
-  const nodeErrors = [...cluster.facts.logErrors].flatMap(([node, { errors }]) =>
-    (isSshUp(cluster, node) ? errors : []).flatMap((error) => {
+  const nodeErrors = [...cluster.facts.logErrors.keys()].flatMap((node) =>
+    (isSshUp(cluster, node) ? weighedErrors(node, cluster) : []).flatMap((error) => {
       const service = serviceAt(cluster, node, error.unit);
       const name = service?.name ?? unitLabel(systemdName(error.unit));
       const instance = service && instanceAt(cluster, { service: name, node });

@@ -19,8 +19,8 @@ import { type JournalQuery, newestOfEach, queryJournal } from './journal-query.t
 import { readJournalSummary } from './journal-summary.ts';
 import { withUserManagers } from './journalctl.ts';
 
-/** The first run reads this much, because it has no lines from the feed yet. */
-const RECENT_QUERY = { withinMs: 180_000, lines: 300, isShared: true };
+/** The first run has no lines from the feed yet. It must reach the usual lines of work that has stopped minutes ago. */
+const RECENT_QUERY = { withinMs: 900_000, lines: 300, isShared: true };
 const SAMPLE_LINES = 1000;
 /** The past of a unit that logs much is read in samples, which end this long ago, ms. */
 const SAMPLE_AGES_MS = [0, 15_000, 120_000, 900_000, 4 * 3_600_000, NEW_NORMAL_MS.error];

@@ -1,0 +1,233 @@
+/**
+ * Measures how much of its usual work a log has lacked since a moment, and whether failures have taken its place.
+ * Times are on the clock of the `FlowLog`, ms. Pure.
+ */
+
+import { severityOf } from '../logs/error-line.ts';
+import { ERROR } from '../logs/log-types.ts';
+import { sortByScores } from '../model/sort-by-scores.ts';
+import { SILENCE, type Span } from './episodes.ts';
+import { binsOf, type Flow, type FlowLog, flowOf, type LoggedKind } from './line-flows.ts';
+import {
+  countWithin,
+  firstMsOf,
+  hasDropped,
+  lastMsOf,
+  sampleOf,
+  shareOfUsual,
+  surpriseOf,
+  type UsualRate,
+  usualRateOf,
+} from './line-rates.ts';
+
+/** Lines that were usual before an onset. `opening` is the time after it in which a drop must have shown. */
+export type Work = Flow & { readonly usual: UsualRate; readonly opening: Span };
+
+/** Lines are usual once they have come for this long, ms. Those without a word of success may be part of a start. */
+const ESTABLISHED_MS = { success: 20_000, other: 45_000 };
+/** A restart, or a failover, interrupts the work for less than this, ms. */
+export const MIN_LOSS_MS = 20_000;
+/** A drop must show within so many events, inside these limits. A later one may be the evening. */
+const OPENING = { events: 200, minEvents: 20, minMs: 120_000, maxMs: 1_800_000 };
+/** Less than this share of the usual lines is a drop. */
+const DROPPED_SHARE = 0.7;
+/** Work is a side line if it has less than these shares of all lines of success, or of the busiest other flow. */
+const SIDE_LINE = { ofSuccess: 0.25, ofBusiest: 0.1 };
+
+/** The flow with its usual rate before `onsetMs`; undefined if it had none. */
+export const workOf = (flow: Flow, onsetMs: number, { known }: FlowLog): Work | undefined => {
+  const usual = usualRateOf(flow.bins, onsetMs);
+  if (!usual || usual.toMs - usual.fromMs < ESTABLISHED_MS[flow.outcome === 'success' ? 'success' : 'other'])
+    return undefined;
+  const openingMs = Math.max(
+    OPENING.minMs,
+    OPENING.minEvents * usual.meanPauseMs,
+    3 * usual.longPauseMs,
+    Math.min(OPENING.maxMs, OPENING.events * usual.meanPauseMs),
+  );
+  return {
+    ...flow,
+    usual,
+    opening: { fromMs: usual.toMs, toMs: Math.min(known.toMs, usual.toMs + openingMs) },
+  };
+};
+
+/** The usual flows before `onsetMs`, and then each usual kind of those that have several. */
+export const usualWork = (log: FlowLog, onsetMs: number): readonly Work[] =>
+  [
+    ...log.results,
+    ...log.results.flatMap(({ outcome, kinds }) =>
+      kinds.length > 1 ? kinds.map((kind) => flowOf(outcome, [kind])) : [],
+    ),
+  ].flatMap((flow) => workOf(flow, onsetMs, log) ?? []);
+
+const isMissing = ({ bins, usual, opening }: Work): boolean =>
+  opening.toMs - opening.fromMs >= MIN_LOSS_MS &&
+  shareOfUsual(bins, usual, opening) < DROPPED_SHARE &&
+  hasDropped(bins, usual, opening.toMs);
+
+/** The kinds whose first line came after `ms`. */
+const kindsNewSince = (flows: readonly Flow[], ms: number): readonly LoggedKind[] =>
+  flows.flatMap(({ kinds }) => kinds.filter(({ bins }) => firstMsOf(bins) > ms));
+
+/** Whether new lines come in the place of the work: other lines of success, or any that a new run has brought. */
+const isReworded = ({ kinds, usual, opening, bins }: Work, log: FlowLog): boolean => {
+  const runs = new Set(kinds.map(({ line }) => line.invocation));
+  const neutralKinds = kindsNewSince(
+    log.results.filter(({ outcome }) => outcome === 'neutral'),
+    usual.toMs,
+  );
+  const successors = [
+    ...kindsNewSince(
+      log.results.filter(({ outcome }) => outcome === 'success'),
+      usual.toMs,
+    ),
+    // The lines of a file do not tell their run.
+    ...neutralKinds.filter(({ line }) => line.invocation === undefined || !runs.has(line.invocation)),
+  ];
+  // The lines with which a program starts are soon over.
+  const lately = { fromMs: (opening.fromMs + opening.toMs) / 2, toMs: opening.toMs };
+  const missingShare = 1 - shareOfUsual(bins, usual, opening);
+  // A release may also log one line where there were several.
+  return shareOfUsual(binsOf(successors), usual, lately) >= missingShare / (2 * usual.linesPerEvent);
+};
+
+/** The work that has become rare at `onsetMs`, and the share of all the log's work that it was; or undefined. */
+export const missingWork = (
+  log: FlowLog,
+  onsetMs: number,
+): (Work & { readonly otherSuccess: Flow }) | undefined => {
+  const isUpToOnset = ({ usual }: Work): boolean => onsetMs - usual.toMs <= maxDelayMs(usual, 'error');
+  const missing = usualWork(log, onsetMs).filter((work) => isUpToOnset(work) && isMissing(work));
+  // Words of success are the better evidence, and one flow is counted, because each job may add a line to several.
+  const [work] = sortByScores(missing, ({ outcome, usual }) => [outcome === 'success', usual.perMs]);
+  if (work === undefined || isReworded(work, log)) return undefined;
+  const successes = log.results.find(({ outcome }) => outcome === 'success')?.kinds ?? [];
+  const otherSuccess = flowOf(
+    'success',
+    successes.filter((kind) => !work.kinds.includes(kind)),
+  );
+  const timesAsMany = ({ bins }: Flow): number => shareOfUsual(bins, work.usual, work.usual);
+  const others = work.outcome === 'success' ? log.results : [...log.results, ...log.chatter];
+  const isSideLine =
+    1 / (1 + timesAsMany(otherSuccess)) < SIDE_LINE.ofSuccess ||
+    others.some((flow) => 1 / timesAsMany(flow) < SIDE_LINE.ofBusiest);
+  return isSideLine ? undefined : { ...work, otherSuccess };
+};
+
+/** The first failure may follow the last success by a few pauses. An error may also have waited for a timeout. */
+const DELAY = { pauses: 6, minMs: 10_000, timeoutMs: 130_000 };
+
+const maxDelayMs = ({ meanPauseMs, longPauseMs }: UsualRate, outcome: Flow['outcome']): number =>
+  Math.max(DELAY.pauses * meanPauseMs, longPauseMs, outcome === 'refusal' ? DELAY.minMs : DELAY.timeoutMs);
+
+/** Failures have risen if they are `factor` times as frequent as in the same time before, which is at least `minMs`. */
+const RISE = { factor: 3, surprise: 3, minMs: 60_000, pauses: 10 };
+
+/** Whether the failures began, or became much more frequent, when the work dropped. */
+const hasRisenWith = ({ bins, outcome }: Flow, { usual, opening }: Work, { known }: FlowLog): boolean => {
+  // An error may be logged just before the last success of another thread.
+  const fromMs = opening.fromMs - Math.min(DELAY.minMs, 2 * usual.meanPauseMs);
+  if (firstMsOf(bins, fromMs) - opening.fromMs > maxDelayMs(usual, outcome)) return false;
+  const after = { count: countWithin(bins, fromMs, opening.toMs), ms: opening.toMs - fromMs };
+  const beforeMs = Math.min(
+    fromMs - known.fromMs,
+    Math.max(RISE.minMs, RISE.pauses * usual.meanPauseMs, after.ms),
+  );
+  const before = { count: countWithin(bins, fromMs - beforeMs, fromMs), ms: beforeMs };
+  return (
+    before.count === 0 ||
+    (after.count / after.ms >= (RISE.factor * before.count) / before.ms &&
+      surpriseOf(before, after) >= RISE.surprise)
+  );
+};
+
+/** Failures repeat from this many lines on, if they are spread over this time. */
+const REPEATING = { lines: 3, forMs: 5000 };
+/**
+ * One failure for each piece of work that is missing, within these factors. Far more are the flood of a scanner, of
+ * which only a sample may have been read.
+ */
+const IN_PLACE = { least: 0.25, most: 10 };
+/** Clients may mistype their passwords at any rate, so refusals count only if at most this share of the work is left. */
+const LEFT_BESIDE_REFUSALS = 0.35;
+/** With at most this share of its usual lines, the work has all but stopped. */
+export const STOPPED_SHARE = 0.2;
+
+/** Whether the log's last word is an error that it has never had, as when the thread that does the work has died. */
+const endsWithNewError = ({ kinds, bins }: Flow, work: Work, log: FlowLog): boolean =>
+  kinds.some(({ line }) => severityOf(line) <= ERROR) &&
+  kinds.every((kind) => firstMsOf(kind.bins) >= work.usual.toMs) &&
+  lastMsOf(work.bins) <= lastMsOf(bins) &&
+  // A batch that has ended says so.
+  kindsNewSince([...log.results, ...log.chatter], lastMsOf(bins) - 1).length === 0;
+
+const explainsLoss = (failure: Flow, work: Work, log: FlowLog): boolean => {
+  const { usual, opening } = work;
+  const count = countWithin(failure.bins, opening.fromMs, opening.toMs);
+  const lastedMs = lastMsOf(failure.bins, opening.toMs) - firstMsOf(failure.bins, opening.fromMs);
+  if (count < REPEATING.lines || lastedMs < REPEATING.forMs) return endsWithNewError(failure, work, log);
+  const leftShare = shareOfUsual(work.bins, usual, opening);
+  const perMissing = shareOfUsual(failure.bins, usual, opening) / (1 - leftShare);
+  const isEnough = perMissing * usual.linesPerEvent >= IN_PLACE.least;
+  // A program that cannot work at all may say so only now and then.
+  if (failure.outcome === 'error') return isEnough || leftShare <= STOPPED_SHARE;
+  if (failure.outcome === 'setback') return perMissing <= IN_PLACE.most && (isEnough || leftShare === 0);
+  return isEnough && perMissing <= IN_PLACE.most && leftShare <= LEFT_BESIDE_REFUSALS;
+};
+
+/** The failures that have taken the place of the work, all of one outcome; undefined if there are none. */
+export const failuresInPlaceOf = (work: Work, log: FlowLog): Flow | undefined => {
+  const risen = log.failures.filter((flow) => hasRisenWith(flow, work, log));
+  return (['error', 'setback', 'refusal'] as const)
+    .map((outcome) =>
+      flowOf(
+        outcome,
+        risen.flatMap((flow) => (flow.outcome === outcome ? flow.kinds : [])),
+      ),
+    )
+    .find((failure) => failure.kinds.length > 0 && explainsLoss(failure, work, log));
+};
+
+/** The work is back at `share` of its usual rate, in the last `fromMs` or any multiple, if that is no chance. */
+const RETURN = { share: 0.75, surprise: 3, fromMs: 8000, chance: 0.01, quietMs: 3000 };
+
+/** Whether the work has been at about its usual rate lately, although it was not before. */
+export const hasReturned = ({ bins, usual }: Work, { known: { toMs } }: FlowLog): boolean => {
+  if (shareOfUsual(bins, usual, { fromMs: usual.toMs, toMs }) >= RETURN.share) return true;
+  for (let ms = RETURN.fromMs; ms < toMs - usual.toMs; ms *= 1.5) {
+    const lately = { fromMs: toMs - ms, toMs };
+    const before = sampleOf(bins, usual, { fromMs: usual.toMs, toMs: lately.fromMs });
+    const isBetter = surpriseOf(before, sampleOf(bins, usual, lately)) >= RETURN.surprise;
+    const isRealChange = isBetter && before.count * usual.meanPauseMs < RETURN.share * before.ms;
+    if (isRealChange && shareOfUsual(bins, usual, lately) >= RETURN.share) return true;
+  }
+  return false;
+};
+
+/** Whether more work has succeeded in a row than the fault would have let through. */
+export const succeedsAgain = ({ bins, usual }: Work, failure: Flow, { known }: FlowLog): boolean => {
+  const lastMs = lastMsOf(failure.bins);
+  const leftShare = shareOfUsual(bins, usual, { fromMs: usual.toMs, toMs: lastMs });
+  const { count } = sampleOf(bins, usual, { fromMs: lastMs, toMs: known.toMs });
+  const isRare = shareOfUsual(failure.bins, usual, { fromMs: usual.toMs, toMs: lastMs }) < leftShare / 2;
+  return known.toMs - lastMs >= RETURN.quietMs && count > 0 && (isRare || leftShare ** count < RETURN.chance);
+};
+
+/** Without a success, a failure that is no longer logged counts for as long as the work had lasted, up to this, ms. */
+const MAX_HELD_MS = 3_600_000;
+
+/** Whether failures are still logged, or have ceased with nothing in their place, or are over. */
+export const courseOf = (failure: Flow, work: Work, log: FlowLog): 'repeating' | 'ceased' | 'over' => {
+  const firstMs = firstMsOf(failure.bins, work.usual.toMs - 1);
+  const lastMs = lastMsOf(failure.bins);
+  const count = countWithin(failure.bins, firstMs, lastMs);
+  // The pauses between retries may double each time.
+  const lastPauseMs = lastMs - lastMsOf(failure.bins.filter(({ toMs }) => toMs < lastMs));
+  const pauseMs =
+    count < 2 ? 0 : Math.max((lastMs - firstMs) / count, Math.min(lastPauseMs, lastMs - firstMs));
+  const silentMs = log.known.toMs - lastMs;
+  if (silentMs <= Math.max(2 * SILENCE.minMs, SILENCE.pauses * pauseMs)) return 'repeating';
+  const heldMs = Math.min(MAX_HELD_MS, Math.max(2 * SILENCE.maxMs, work.usual.toMs - firstMsOf(work.bins)));
+  return silentMs <= heldMs && endsWithNewError(failure, work, log) ? 'ceased' : 'over';
+};
