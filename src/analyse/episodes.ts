@@ -25,6 +25,8 @@ const BIN_MS = 1000;
 const MAX_BINS = 48;
 /** The newest bins are never merged, because the usual pause is computed from them. */
 const EXACT_BINS = 8;
+/** Pauses up to this many times the shortest one count as equally short. */
+const CLOSE_FACTOR = 1.5;
 /** The minimum that counts as repeating. The errors around one restart are over sooner. */
 const REPEATS = { bins: 4, orEvents: 30, forMs: 12_000 };
 /** Events that were never seen before count from this size on, and are forgotten sooner. */
@@ -57,7 +59,8 @@ const mergeWithNext = (bins: Bin[], index: number): void => {
 
 /**
  * Adds `count` events at `atMs`, which must not be before the last event. The bins are a streaming histogram (Ben-Haim
- * and Tom-Tov, 2010): when it is full, its two closest bins are merged.
+ * and Tom-Tov, 2010): when it is full, two of its closest bins are merged. The smallest pair is chosen, because one
+ * bin would otherwise swallow all of a regular series, and with it the moment at which the rate has changed.
  */
 export const addEvents = (bins: Bin[], atMs: number, count = 1): void => {
   const last = bins.at(-1);
@@ -65,7 +68,9 @@ export const addEvents = (bins: Bin[], atMs: number, count = 1): void => {
   if (last !== undefined && atMs - last.fromMs < BIN_MS) mergeWithNext(bins, bins.length - 2);
   if (bins.length <= MAX_BINS) return;
   const pauses = pausesOf(bins.slice(0, -EXACT_BINS));
-  mergeWithNext(bins, pauses.indexOf(Math.min(...pauses)));
+  const closeMs = CLOSE_FACTOR * Math.min(...pauses);
+  const sizes = pauses.map((ms, index) => (ms <= closeMs ? countOf(bins.slice(index, index + 2)) : Infinity));
+  mergeWithNext(bins, sizes.indexOf(Math.min(...sizes)));
 };
 
 /** The silence that ends an episode with these pauses. Bursts that keep coming count as one episode. */

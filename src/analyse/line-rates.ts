@@ -75,8 +75,10 @@ export type UsualRate = Span & {
   readonly isRegular: boolean;
 };
 
-/** The usual rate is that of the last `ms`, or of the last `lines` if they took longer. */
-const USUAL = { ms: 300_000, lines: 20, pausesMs: 3_600_000, minEvents: 4, maxPauseShare: 0.5 };
+/** The usual rate is that of the last `ms`, or of so many of the last events. The longest even span is chosen. */
+const USUAL = { ms: 300_000, events: [60, 20, 10, 5], minMs: 20_000, minEvents: 3, pausesMs: 3_600_000 };
+/** A span is even if no pause exceeds `meanPauses`. With one beyond `share` of it, it has only two bursts, and no rate. */
+const LONGEST_PAUSE = { meanPauses: 8, share: 0.5 };
 /** The lines of a busy log depend on each other, so its events are taken to be at least this far apart, ms. */
 const MIN_EVENT_MS = 300;
 /** Lines are regular if no pause differs from the mean by more than this share. */
@@ -87,37 +89,67 @@ const linesPerBurst = (joined: readonly Bin[]): number => {
   return bursts.length === 0 ? 1 : countWithin(bursts, -Infinity, Infinity) / bursts.length;
 };
 
-/** The usual rate of the lines up to `untilMs`; undefined if there were too few to have one. */
-export const usualRateOf = (bins: readonly Bin[], untilMs: number): UsualRate | undefined => {
-  const joined = joinBins(bins.filter(({ fromMs }) => fromMs <= untilMs));
-  const toMs = lastMsOf(joined, untilMs);
-  const linesPerPiece = linesPerBurst(joined);
-  const enoughFromMs = joined.findLast(
-    ({ fromMs }) => countWithin(joined, fromMs, toMs) >= USUAL.lines * linesPerPiece,
-  );
-  // Lines that began lately say nothing about the time before them.
-  const recentFromMs = firstMsOf(joined, toMs - USUAL.ms);
-  const hasEnough = countWithin(joined, recentFromMs, toMs) >= USUAL.lines * linesPerPiece;
-  const fromMs = hasEnough ? recentFromMs : (enoughFromMs?.fromMs ?? firstMsOf(joined));
-  // The lines at the very beginning only open the span.
-  const count = countWithin(bins, fromMs + BURST_MS, toMs);
-  if (!(count / linesPerPiece >= USUAL.minEvents - 1) || toMs <= fromMs) return undefined;
+const lengthOf = ({ fromMs, toMs }: Span): number => toMs - fromMs;
 
-  const perMs = count / (toMs - fromMs);
+/** When the last `count` lines of these joined bins began, or else the first of them. */
+const startOfLast = (joined: readonly Bin[], count: number): number => {
+  let missing = count;
+  for (const bin of joined.toReversed()) {
+    if (bin.count >= missing) return bin.toMs - (lengthOf(bin) * missing) / bin.count;
+    missing -= bin.count;
+  }
+  return joined[0]?.fromMs ?? 0;
+};
+
+/** The bins up to `untilMs`, joined. */
+const joinedUntil = (bins: readonly Bin[], untilMs: number): readonly Bin[] =>
+  joinBins(
+    bins
+      .filter(({ fromMs }) => fromMs <= untilMs)
+      .map((bin) =>
+        bin.toMs <= untilMs ? bin : { ...bin, toMs: untilMs, count: countWithin([bin], -Infinity, untilMs) },
+      ),
+  );
+
+/** The usual rate of the lines up to `untilMs`; undefined if they were too few, or came too briefly, to have one. */
+export const usualRateOf = (bins: readonly Bin[], untilMs: number): UsualRate | undefined => {
+  const joined = joinedUntil(bins, untilMs);
+  const toMs = joined.at(-1)?.toMs ?? 0;
+  const linesPerPiece = linesPerBurst(joined);
+  const pauses = pausesBetween(joined);
+  const startsMs = [
+    firstMsOf(joined, toMs - USUAL.ms),
+    ...USUAL.events.map((events) => startOfLast(joined, events * linesPerPiece)),
+  ];
+  const spans = [...new Set(startsMs)]
+    .filter((fromMs) => toMs - fromMs >= USUAL.minMs)
+    .toSorted((one, other) => one - other)
+    .map((fromMs) => ({
+      fromMs,
+      // The lines at the very beginning only open the span.
+      events: countWithin(joined, fromMs + BURST_MS, toMs) / linesPerPiece,
+      longestMs: Math.max(0, ...pauses.filter((pause) => pause.fromMs >= fromMs).map(lengthOf)),
+    }))
+    .filter(
+      ({ fromMs, events, longestMs }) =>
+        events >= USUAL.minEvents && longestMs <= LONGEST_PAUSE.share * (toMs - fromMs),
+    );
+  const span =
+    spans.find(
+      ({ fromMs, events, longestMs }) => longestMs <= (LONGEST_PAUSE.meanPauses * (toMs - fromMs)) / events,
+    ) ?? spans[0];
+  if (span === undefined) return undefined;
+
+  const { fromMs, events } = span;
+  const perMs = (events * linesPerPiece) / (toMs - fromMs);
   const linesPerEvent = Math.max(linesPerPiece, perMs * MIN_EVENT_MS);
   const meanPauseMs = linesPerEvent / perMs;
-  const pausesMs = pausesBetween(joined)
+  const pausesMs = pauses
     .filter((pause) => pause.toMs > Math.min(fromMs, toMs - USUAL.pausesMs))
-    .map((pause) => pause.toMs - pause.fromMs)
+    .map(lengthOf)
     .toSorted((one, other) => other - one);
-  // Two bursts, such as those of a restart, are no rate.
-  const longestMs = Math.max(
-    0,
-    ...pausesBetween(joined).flatMap((pause) => (pause.fromMs >= fromMs ? pause.toMs - pause.fromMs : [])),
-  );
-  if (longestMs > USUAL.maxPauseShare * (toMs - fromMs)) return undefined;
   const isRegular =
-    pausesMs.length >= USUAL.minEvents &&
+    pausesMs.length > USUAL.minEvents &&
     pausesMs.every((ms) => Math.abs(ms - meanPauseMs) <= REGULAR_SPREAD * meanPauseMs);
   return { fromMs, toMs, perMs, linesPerEvent, meanPauseMs, longPauseMs: pausesMs[1] ?? 0, isRegular };
 };
@@ -132,17 +164,25 @@ export const sampleOf = (bins: readonly Bin[], usual: UsualRate, { fromMs, toMs 
   ms: toMs - fromMs,
 });
 
-/** A drop is certain at this surprise, or once this many regular lines are missing. It must outlast `longPauses`. */
-const CERTAIN = { surprise: 6, regularPauses: 3.5, longPauses: 2 };
+/** A drop is certain once `regular` pauses are missing from regular lines. Any drop must outlast `long` pauses. */
+const MISSING_PAUSES = { regular: 3.5, long: 1.5 };
 
-/** Whether the lines have been rarer from their last usual one until `toMs` than chance and their pauses explain. */
-export const hasDropped = (bins: readonly Bin[], usual: UsualRate, toMs: number): boolean => {
-  const after = sampleOf(bins, usual, { fromMs: usual.toMs, toMs });
-  const missingMs = after.ms - after.count * usual.meanPauseMs;
-  if (missingMs <= CERTAIN.longPauses * usual.longPauseMs) return false;
-  return usual.isRegular
-    ? missingMs >= CERTAIN.regularPauses * usual.meanPauseMs
-    : surpriseOf(sampleOf(bins, usual, usual), after) >= CERTAIN.surprise;
+/**
+ * The surprise that the lines have been rarer than usual since their last usual one. It is the highest that was reached
+ * from `fromMs` to `toMs`, so that one more line does not take an alarm back.
+ */
+export const surpriseOfDrop = (bins: readonly Bin[], usual: UsualRate, { fromMs, toMs }: Span): number => {
+  const before = sampleOf(bins, usual, usual);
+  const laterBins = joinBins(bins.filter((bin) => bin.toMs > usual.toMs));
+  const surpriseUntil = (ms: number): number => {
+    const after = sampleOf(laterBins, usual, { fromMs: usual.toMs, toMs: ms });
+    const missingMs = after.ms - after.count * usual.meanPauseMs;
+    if (missingMs <= MISSING_PAUSES.long * usual.longPauseMs) return 0;
+    const isCertain = usual.isRegular && missingMs >= MISSING_PAUSES.regular * usual.meanPauseMs;
+    return isCertain ? Infinity : surpriseOf(before, after);
+  };
+  const endsOfPauses = laterBins.map((bin) => bin.fromMs - 1).filter((ms) => ms >= fromMs && ms < toMs);
+  return Math.max(...[...endsOfPauses, toMs].map(surpriseUntil));
 };
 
 /** The moment from which the lines have been most clearly more frequent than before; undefined if there is none. */

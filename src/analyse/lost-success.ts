@@ -6,7 +6,7 @@
 
 import { ACCESS_STATUS, blamesPeer, isCritical, severityOf } from '../logs/error-line.ts';
 import { redactLogLine } from '../logs/file-lines.ts';
-import { isRefusal, labelOf } from '../logs/line-outcome.ts';
+import { isRefusal, labelOf, namesDeed } from '../logs/line-outcome.ts';
 import { WARNING } from '../logs/log-types.ts';
 import type { LostSuccess } from '../model/lost-success.ts';
 import type { LogLine } from '../model/observation.ts';
@@ -38,6 +38,7 @@ import {
   failuresInPlaceOf,
   hasReturned,
   MIN_LOSS_MS,
+  mayBeUsual,
   missingWork,
   STOPPED_SHARE,
   succeedsAgain,
@@ -52,6 +53,7 @@ export type { LoggedKind } from './line-flows.ts';
 const MAX_FLOWS = 3;
 /** The present rates are those of so many usual events, or of at least `minMs`. */
 const PRESENT = { events: 100, minMs: 60_000 };
+const UNSETTLED_SHARE = 0.25;
 const MAX_HARMLESS_KINDS = 8;
 
 /** One significant digit keeps a displayed rate stable. */
@@ -80,7 +82,7 @@ const onsetsOf = ({ bins }: Flow, { known }: FlowLog): readonly number[] => {
 /** The times of the last lines of the busiest flows of work that have been silent for a while. */
 const endsOfWork = ({ results, known }: FlowLog): readonly number[] =>
   sortByScores(
-    results.filter(({ bins }) => known.toMs - lastMsOf(bins) >= MIN_LOSS_MS),
+    results.filter((flow) => known.toMs - lastMsOf(flow.bins) >= MIN_LOSS_MS && mayBeUsual(flow)),
     ({ outcome, bins }) => [outcome === 'success', countWithin(bins, -Infinity, Infinity)],
   )
     .slice(0, MAX_FLOWS)
@@ -104,7 +106,7 @@ const presentOf = ({ usual }: Work, { known: { toMs } }: FlowLog): Span => ({
   toMs,
 });
 
-/** If more than this was not read between the last success and the first failure, the time of day may differ, ms. */
+/** If more than this was not read between the usual lines and the first failure, the time of day may differ, ms. */
 const MAX_UNREAD_MS = 900_000;
 
 /** The loss of work that began at `onsetMs`, if failures have taken its place and it still lasts. */
@@ -116,10 +118,11 @@ const failingSince = (onsetMs: number, log: FlowLog): LostSuccess | undefined =>
   const firstMs = firstMsOf(failure.bins, work.usual.toMs - 1);
   const sinceMs = log.wallMsOf(Math.min(firstMs, lastMsOf(failure.bins)));
   const present = presentOf(work, log);
-  const usual = describeUsual(work, present);
-  const isComparable =
-    usual?.isLost ||
-    sinceMs - log.wallMsOf(work.usual.fromMs) - (firstMs - work.usual.fromMs) < MAX_UNREAD_MS;
+  // The onset is known only roughly, so the beginning of a loss may still have work at the usual rate.
+  const settledMs = work.usual.toMs + UNSETTLED_SHARE * (present.toMs - work.usual.toMs);
+  const usual = describeUsual(work, { ...present, fromMs: Math.max(present.fromMs, settledMs) });
+  const unreadMs = sinceMs - log.wallMsOf(work.usual.fromMs) - (firstMs - work.usual.fromMs);
+  const isComparable = usual?.isLost || unreadMs < MAX_UNREAD_MS;
   const line = commonestLine(failure, course === 'ceased' ? log.known : present);
   if (course === 'over' || !isComparable || line === undefined) return undefined;
   const { unit, invocation, text, priority } = redactLogLine(line);
@@ -182,11 +185,12 @@ const goesOnBesideRefusals = (refusals: Flow, onsetMs: number, log: FlowLog): bo
 
 /** Whether all the usual work is seen to succeed beside these errors, which began at `onsetMs`. */
 const goesOnBesideErrors = (errors: Flow, onsetMs: number, log: FlowLog): boolean => {
-  // Requests that succeed may be health checks, and lines without a word of success may be anything.
-  const kinds = log.results
-    .find(({ outcome }) => outcome === 'success')
-    ?.kinds.filter((kind) => !isRequest(kind));
-  const work = kinds && workOf(flowOf('success', kinds), onsetMs, log);
+  // Requests that succeed may be health checks, and lines that name no deed may be anything.
+  const success = log.results.find((flow) => flow.outcome === 'success' && mayBeUsual(flow));
+  const kinds = (
+    success?.kinds ?? log.results.flatMap((flow) => flow.kinds).filter(({ line }) => namesDeed(line.text))
+  ).filter((kind) => !isRequest(kind));
+  const work = workOf(flowOf('success', kinds), onsetMs, log);
   if (work === undefined) return false;
   const { bins, usual } = work;
   const present = presentOf(work, log);
@@ -268,7 +272,7 @@ export const lostSuccessOf = (
 ): LostSuccess | undefined => {
   if (kinds.length === 0) return undefined;
   const log = flowLogOf(kinds, past, nowMs);
-  if (log.results.length === 0) return undefined;
+  if (!log.results.some(mayBeUsual)) return undefined;
   const latest = sortByScores(log.failures, ({ bins }) => [lastMsOf(bins)]);
   const countSince = ({ bins }: Flow, ms: number): number => countWithin(bins, log.known.toMs - ms, Infinity);
   const recent = sortByScores(

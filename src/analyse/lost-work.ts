@@ -6,16 +6,16 @@
 import { severityOf } from '../logs/error-line.ts';
 import { ERROR } from '../logs/log-types.ts';
 import { sortByScores } from '../model/sort-by-scores.ts';
-import { SILENCE, type Span } from './episodes.ts';
+import type { Span } from './episodes.ts';
 import { binsOf, type Flow, type FlowLog, flowOf, type LoggedKind } from './line-flows.ts';
 import {
   countWithin,
   firstMsOf,
-  hasDropped,
   lastMsOf,
   sampleOf,
   shareOfUsual,
   surpriseOf,
+  surpriseOfDrop,
   type UsualRate,
   usualRateOf,
 } from './line-rates.ts';
@@ -31,6 +31,10 @@ export const MIN_LOSS_MS = 20_000;
 const OPENING = { events: 200, minEvents: 20, minMs: 120_000, maxMs: 1_800_000 };
 /** Less than this share of the usual lines is a drop. */
 const DROPPED_SHARE = 0.7;
+/** The surprise from which a drop is no chance: beside a failure for each missing line, fewer, or weaker signs. */
+const CERTAIN = { oneForOne: 5.5, failures: 7, weakSigns: 8 };
+/** Only so many of the busiest flows, and of the busiest kinds in each, are examined, which bounds the cost. */
+const MAX_EXAMINED = 6;
 /** Work is a side line if it has less than these shares of all lines of success, or of the busiest other flow. */
 const SIDE_LINE = { ofSuccess: 0.25, ofBusiest: 0.1 };
 
@@ -52,19 +56,32 @@ export const workOf = (flow: Flow, onsetMs: number, { known }: FlowLog): Work | 
   };
 };
 
-/** The usual flows before `onsetMs`, and then each usual kind of those that have several. */
-export const usualWork = (log: FlowLog, onsetMs: number): readonly Work[] =>
-  [
-    ...log.results,
-    ...log.results.flatMap(({ outcome, kinds }) =>
-      kinds.length > 1 ? kinds.map((kind) => flowOf(outcome, [kind])) : [],
-    ),
-  ].flatMap((flow) => workOf(flow, onsetMs, log) ?? []);
+/** Whether the lines have come for long enough to be usual at some time. Most others belong to a start. */
+export const mayBeUsual = ({ bins }: Pick<Flow, 'bins'>): boolean =>
+  bins.length > 3 && lastMsOf(bins) - firstMsOf(bins) >= ESTABLISHED_MS.success;
 
-const isMissing = ({ bins, usual, opening }: Work): boolean =>
-  opening.toMs - opening.fromMs >= MIN_LOSS_MS &&
-  shareOfUsual(bins, usual, opening) < DROPPED_SHARE &&
-  hasDropped(bins, usual, opening.toMs);
+const busiest = <Part extends Pick<Flow, 'bins'>>(parts: readonly Part[], onsetMs: number): readonly Part[] =>
+  sortByScores(parts.filter(mayBeUsual), ({ bins }) => [
+    countWithin(bins, onsetMs - OPENING.maxMs, onsetMs),
+  ]).slice(0, MAX_EXAMINED);
+
+/** The flows that were usual before `onsetMs`, and then the usual kinds in those that have several. */
+export const usualWork = (log: FlowLog, onsetMs: number): readonly Work[] => {
+  const { success = [], neutral = [] } = Object.groupBy(log.results, ({ outcome }) => outcome);
+  const flows = [...success.filter(mayBeUsual), ...busiest(neutral, onsetMs)];
+  const parts = flows.flatMap(({ outcome, kinds }) =>
+    kinds.length > 1 ? busiest(kinds, onsetMs).map((kind) => flowOf(outcome, [kind])) : [],
+  );
+  return [...flows, ...parts].flatMap((flow) => workOf(flow, onsetMs, log) ?? []);
+};
+
+const surpriseOfLoss = ({ bins, usual, opening }: Work): number =>
+  surpriseOfDrop(bins, usual, { fromMs: opening.fromMs + MIN_LOSS_MS, toMs: opening.toMs });
+
+const isMissing = (work: Work): boolean =>
+  work.opening.toMs - work.opening.fromMs >= MIN_LOSS_MS &&
+  shareOfUsual(work.bins, work.usual, work.opening) < DROPPED_SHARE &&
+  surpriseOfLoss(work) >= CERTAIN.oneForOne;
 
 /** The kinds whose first line came after `ms`. */
 const kindsNewSince = (flows: readonly Flow[], ms: number): readonly LoggedKind[] =>
@@ -92,7 +109,7 @@ const isReworded = ({ kinds, usual, opening, bins }: Work, log: FlowLog): boolea
   return shareOfUsual(binsOf(successors), usual, lately) >= missingShare / (2 * usual.linesPerEvent);
 };
 
-/** The work that has become rare at `onsetMs`, and the share of all the log's work that it was; or undefined. */
+/** The work that has become rare at `onsetMs`, with the log's other lines of success; undefined if there is none. */
 export const missingWork = (
   log: FlowLog,
   onsetMs: number,
@@ -121,8 +138,11 @@ const DELAY = { pauses: 6, minMs: 10_000, timeoutMs: 130_000 };
 const maxDelayMs = ({ meanPauseMs, longPauseMs }: UsualRate, outcome: Flow['outcome']): number =>
   Math.max(DELAY.pauses * meanPauseMs, longPauseMs, outcome === 'refusal' ? DELAY.minMs : DELAY.timeoutMs);
 
-/** Failures have risen if they are `factor` times as frequent as in the same time before, which is at least `minMs`. */
-const RISE = { factor: 3, surprise: 3, minMs: 60_000, pauses: 10 };
+/**
+ * Failures have risen if they are `factor` times as frequent as in the same time before, which is at least `minMs` or
+ * so many pauses of the work. The whole past may have had earlier faults, so `pastFactor` is lower.
+ */
+const RISE = { factor: 3, pastFactor: 2, surprise: 3, minMs: 60_000, pauses: 10 };
 
 /** Whether the failures began, or became much more frequent, when the work dropped. */
 const hasRisenWith = ({ bins, outcome }: Flow, { usual, opening }: Work, { known }: FlowLog): boolean => {
@@ -130,16 +150,14 @@ const hasRisenWith = ({ bins, outcome }: Flow, { usual, opening }: Work, { known
   const fromMs = opening.fromMs - Math.min(DELAY.minMs, 2 * usual.meanPauseMs);
   if (firstMsOf(bins, fromMs) - opening.fromMs > maxDelayMs(usual, outcome)) return false;
   const after = { count: countWithin(bins, fromMs, opening.toMs), ms: opening.toMs - fromMs };
-  const beforeMs = Math.min(
-    fromMs - known.fromMs,
-    Math.max(RISE.minMs, RISE.pauses * usual.meanPauseMs, after.ms),
-  );
-  const before = { count: countWithin(bins, fromMs - beforeMs, fromMs), ms: beforeMs };
-  return (
-    before.count === 0 ||
-    (after.count / after.ms >= (RISE.factor * before.count) / before.ms &&
-      surpriseOf(before, after) >= RISE.surprise)
-  );
+  const exceeds = (factor: number, ms: number): boolean => {
+    const before = { count: countWithin(bins, fromMs - ms, fromMs), ms };
+    const isMoreFrequent = after.count / after.ms >= (factor * before.count) / before.ms;
+    return before.count === 0 || (isMoreFrequent && surpriseOf(before, after) >= RISE.surprise);
+  };
+  const pastMs = fromMs - known.fromMs + 1;
+  const latelyMs = Math.min(pastMs, Math.max(RISE.minMs, RISE.pauses * usual.meanPauseMs, after.ms));
+  return exceeds(RISE.factor, latelyMs) && exceeds(RISE.pastFactor, pastMs);
 };
 
 /** Failures repeat from this many lines on, if they are spread over this time. */
@@ -148,7 +166,7 @@ const REPEATING = { lines: 3, forMs: 5000 };
  * One failure for each piece of work that is missing, within these factors. Far more are the flood of a scanner, of
  * which only a sample may have been read.
  */
-const IN_PLACE = { least: 0.25, most: 10 };
+const IN_PLACE = { least: 0.25, oneForOne: 0.6, most: 10 };
 /** Clients may mistype their passwords at any rate, so refusals count only if at most this share of the work is left. */
 const LEFT_BESIDE_REFUSALS = 0.35;
 /** With at most this share of its usual lines, the work has all but stopped. */
@@ -157,23 +175,33 @@ export const STOPPED_SHARE = 0.2;
 /** Whether the log's last word is an error that it has never had, as when the thread that does the work has died. */
 const endsWithNewError = ({ kinds, bins }: Flow, work: Work, log: FlowLog): boolean =>
   kinds.some(({ line }) => severityOf(line) <= ERROR) &&
-  kinds.every((kind) => firstMsOf(kind.bins) >= work.usual.toMs) &&
-  lastMsOf(work.bins) <= lastMsOf(bins) &&
+  kinds.every((kind) => firstMsOf(kind.bins) >= lastMsOf(work.bins)) &&
   // A batch that has ended says so.
   kindsNewSince([...log.results, ...log.chatter], lastMsOf(bins) - 1).length === 0;
 
 const explainsLoss = (failure: Flow, work: Work, log: FlowLog): boolean => {
   const { usual, opening } = work;
-  const count = countWithin(failure.bins, opening.fromMs, opening.toMs);
-  const lastedMs = lastMsOf(failure.bins, opening.toMs) - firstMsOf(failure.bins, opening.fromMs);
-  if (count < REPEATING.lines || lastedMs < REPEATING.forMs) return endsWithNewError(failure, work, log);
+  // Failures beside work at its usual rate do not explain why that work has ended later.
+  const untilLast = { fromMs: opening.fromMs, toMs: lastMsOf(work.bins, opening.toMs) };
+  const fromMs =
+    shareOfUsual(work.bins, usual, untilLast) < DROPPED_SHARE ? untilLast.fromMs : untilLast.toMs;
+  const count = countWithin(failure.bins, fromMs, opening.toMs);
+  const lastedMs = lastMsOf(failure.bins, opening.toMs) - firstMsOf(failure.bins, fromMs);
+  const surprise = surpriseOfLoss(work);
+  if (count < REPEATING.lines || lastedMs < REPEATING.forMs)
+    return surprise >= CERTAIN.weakSigns && endsWithNewError(failure, work, log);
   const leftShare = shareOfUsual(work.bins, usual, opening);
   const perMissing = shareOfUsual(failure.bins, usual, opening) / (1 - leftShare);
-  const isEnough = perMissing * usual.linesPerEvent >= IN_PLACE.least;
+  const perMissingEvent = perMissing * usual.linesPerEvent;
+  const isEnough = perMissingEvent >= IN_PLACE.least;
+  const isFlood = perMissing > IN_PLACE.most;
+  if (failure.outcome === 'refusal')
+    return surprise >= CERTAIN.weakSigns && isEnough && !isFlood && leftShare <= LEFT_BESIDE_REFUSALS;
+  if (surprise < CERTAIN.failures && perMissingEvent < IN_PLACE.oneForOne) return false;
   // A program that cannot work at all may say so only now and then.
-  if (failure.outcome === 'error') return isEnough || leftShare <= STOPPED_SHARE;
-  if (failure.outcome === 'setback') return perMissing <= IN_PLACE.most && (isEnough || leftShare === 0);
-  return isEnough && perMissing <= IN_PLACE.most && leftShare <= LEFT_BESIDE_REFUSALS;
+  return failure.outcome === 'error'
+    ? isEnough || leftShare <= STOPPED_SHARE
+    : !isFlood && (isEnough || leftShare === 0);
 };
 
 /** The failures that have taken the place of the work, all of one outcome; undefined if there are none. */
@@ -190,7 +218,9 @@ export const failuresInPlaceOf = (work: Work, log: FlowLog): Flow | undefined =>
 };
 
 /** The work is back at `share` of its usual rate, in the last `fromMs` or any multiple, if that is no chance. */
-const RETURN = { share: 0.75, surprise: 3, fromMs: 8000, chance: 0.01, quietMs: 3000 };
+const RETURN = { share: 0.75, surprise: 7, fromMs: 8000 };
+/** A run of successes ends a fault if that `chance` is left of such a run within it, and no failure came for `quietMs`. */
+const RUN = { chance: 0.01, quietMs: 3000 };
 
 /** Whether the work has been at about its usual rate lately, although it was not before. */
 export const hasReturned = ({ bins, usual }: Work, { known: { toMs } }: FlowLog): boolean => {
@@ -207,15 +237,19 @@ export const hasReturned = ({ bins, usual }: Work, { known: { toMs } }: FlowLog)
 
 /** Whether more work has succeeded in a row than the fault would have let through. */
 export const succeedsAgain = ({ bins, usual }: Work, failure: Flow, { known }: FlowLog): boolean => {
-  const lastMs = lastMsOf(failure.bins);
-  const leftShare = shareOfUsual(bins, usual, { fromMs: usual.toMs, toMs: lastMs });
-  const { count } = sampleOf(bins, usual, { fromMs: lastMs, toMs: known.toMs });
-  const isRare = shareOfUsual(failure.bins, usual, { fromMs: usual.toMs, toMs: lastMs }) < leftShare / 2;
-  return known.toMs - lastMs >= RETURN.quietMs && count > 0 && (isRare || leftShare ** count < RETURN.chance);
+  const fault = { fromMs: usual.toMs, toMs: lastMsOf(failure.bins) };
+  const tries = Math.max(1, (fault.toMs - fault.fromMs) / usual.meanPauseMs);
+  // Half a success is added, because a few failures in a row do not prove that every try fails.
+  const successChance = Math.min(DROPPED_SHARE, (sampleOf(bins, usual, fault).count + 0.5) / (tries + 1));
+  const { count, ms } = sampleOf(bins, usual, { fromMs: fault.toMs, toMs: known.toMs });
+  return ms >= RUN.quietMs && tries * successChance ** count < RUN.chance;
 };
 
-/** Without a success, a failure that is no longer logged counts for as long as the work had lasted, up to this, ms. */
-const MAX_HELD_MS = 3_600_000;
+/**
+ * Failures have ceased after so many of their pauses. If no success follows, the loss counts for as long as the work had
+ * lasted, within these limits.
+ */
+const CEASED = { pauses: 10, minHeldMs: 900_000, maxHeldMs: 3_600_000 };
 
 /** Whether failures are still logged, or have ceased with nothing in their place, or are over. */
 export const courseOf = (failure: Flow, work: Work, log: FlowLog): 'repeating' | 'ceased' | 'over' => {
@@ -227,7 +261,10 @@ export const courseOf = (failure: Flow, work: Work, log: FlowLog): 'repeating' |
   const pauseMs =
     count < 2 ? 0 : Math.max((lastMs - firstMs) / count, Math.min(lastPauseMs, lastMs - firstMs));
   const silentMs = log.known.toMs - lastMs;
-  if (silentMs <= Math.max(2 * SILENCE.minMs, SILENCE.pauses * pauseMs)) return 'repeating';
-  const heldMs = Math.min(MAX_HELD_MS, Math.max(2 * SILENCE.maxMs, work.usual.toMs - firstMsOf(work.bins)));
+  if (silentMs <= Math.max(MIN_LOSS_MS, CEASED.pauses * pauseMs)) return 'repeating';
+  const heldMs = Math.min(
+    CEASED.maxHeldMs,
+    Math.max(CEASED.minHeldMs, work.usual.toMs - firstMsOf(work.bins)),
+  );
   return silentMs <= heldMs && endsWithNewError(failure, work, log) ? 'ceased' : 'over';
 };

@@ -42,6 +42,10 @@ const MAX_CHARS = 500;
 /** Whether the line says that a client was turned away, as after a mistyped password. */
 export const isRefusal = (text: string): boolean => REFUSAL.test(text.slice(0, MAX_CHARS));
 
+/** Whether the line says that something was done, in whatever words: "thumbnail rendered". */
+export const namesDeed = (text: string): boolean =>
+  /\b[a-z]{3,12}ed\b/iu.test(messageOf(text).slice(0, MAX_CHARS));
+
 /** The outcome of a line that is neither an error nor a warning by its level. */
 const outcomeByWords = (line: LogLine): Outcome => {
   const message = messageOf(line.text).slice(0, MAX_CHARS);
