@@ -21,6 +21,7 @@ import {
   type WatchedLog,
   watchedLogsOf,
 } from './log-history/watched-logs.ts';
+import { lostSuccessOf, mayHaveLostSuccess } from './lost-success.ts';
 
 /** The results that are reused for a while. The functions below change them in place. */
 export type LogReports = {
@@ -39,7 +40,8 @@ export type LogReports = {
 /** The services whose lines have begun to repeat, and whose older log must show whether that is new. */
 export const journalsWithoutPast = (history: LogHistory, nodeNowMs: number): readonly UnitName[] =>
   watchedLogsOf(history)
-    .filter((log) => log.past === undefined && mayRepeat(log, nodeNowMs))
+    .filter(({ past }) => past === undefined)
+    .filter((log) => mayRepeat(log, nodeNowMs) || mayHaveLostSuccess(log.series, nodeNowMs))
     .map(({ name }) => name);
 
 const MAX_ERRORS_PER_UNIT = 8;
@@ -128,6 +130,12 @@ export const analyseLogErrors = (
   const patterns = withoutEchoes(currentPatterns(logs, logReports, measurement)).map((pattern) =>
     withWatchedAlias(snapshot, pattern),
   );
+  const lostSuccesses = logs
+    .flatMap(({ series, past }) => {
+      const kinds = series.filter(({ line }) => !isEcho(line));
+      return lostSuccessOf(kinds, past, atMs + skewMs) ?? [];
+    })
+    .map((loss) => withWatchedAlias(snapshot, { ...loss, sinceMs: loss.sinceMs - skewMs }));
   const silences = logs
     // The logs of containers are read in turns, so their lines may only be late.
     .filter(({ name, isFile }) => !isFile && !isContainer(name))
@@ -146,6 +154,7 @@ export const analyseLogErrors = (
   return {
     errors,
     ...(patterns.length > 0 && { patterns }),
+    ...(lostSuccesses.length > 0 && { lostSuccesses }),
     ...(silences.length > 0 && { silences }),
     ...(newLines.length > 0 && { newLines }),
     ...(summarisedUntilMs !== undefined && { lastCommandMs: lastCommandMs && lastCommandMs - skewMs }),

@@ -103,39 +103,55 @@ export const isDuringStart = (events: readonly RunEvent[], lineMs: number): bool
 export const lastStartMs = (events: readonly RunEvent[]): number | undefined =>
   runsOf(events).at(-1)?.events.find(isStart)?.atMs;
 
-/** Until when a run was healthy, and until when its lines are those of a good start. */
-const healthOf = (run: Run): { readonly untilMs: number; readonly startUntilMs: number } => {
-  const readyMs = timeOf(run, 'started', 'finished');
-  const failedMs = timeOf(run, 'failed');
-  // A start that hangs was never healthy, although its fault is dated from the moment at which it became late.
-  if (readyMs === undefined && timeOf(run, 'starting') !== undefined)
-    return { untilMs: -Infinity, startUntilMs: -Infinity };
-  const untilMs =
-    failedMs === undefined ? (timeOf(run, 'stopping') ?? Infinity) - ONSET_MARGIN_MS : failedMs - LEAD_UP_MS;
-  const uptimeMs = (failedMs ?? Infinity) - (readyMs ?? 0);
-  if (readyMs === undefined || uptimeMs <= MIN_UPTIME_MS) return { untilMs, startUntilMs: -Infinity };
-  // Most programs begin to work only after systemd's "Started", and may have failed from their first lines on.
-  const hasWorked = failedMs === undefined ? untilMs > readyMs : uptimeMs >= WORKED_MS;
-  return { untilMs, startUntilMs: hasWorked ? readyMs + STARTUP_MS : readyMs };
+/** What the times of a run say about its lines. Each span excludes its end, and may be empty. */
+export type RunHealth = {
+  readonly hasFailed: boolean;
+  readonly healthy: Span;
+  /** The lines of a start that has succeeded. */
+  readonly goodStart: Span;
+  /**
+   * For a run that has worked and then failed: its first seconds, and the rest. Most programs begin to work only after
+   * systemd's "Started", and may have met the error from which they fail at once.
+   */
+  readonly survived?: { readonly start: Span; readonly rest: Span };
 };
 
-/** The spans in which a unit was healthy, and those of its good starts. Both exclude their ends. */
-export const healthySpans = (events: readonly RunEvent[]) => {
-  const runs = runsOf(events);
+/** `span` reaches from the beginning of the run to that of the next. */
+const healthOf = (run: Run, { fromMs, toMs }: Span): RunHealth => {
+  const until = (untilMs: number): Span => ({ fromMs, toMs: Math.min(untilMs, toMs) });
+  const never = until(-Infinity);
+  const readyMs = timeOf(run, 'started', 'finished');
+  const failedMs = timeOf(run, 'failed');
+  const hasFailed = failedMs !== undefined;
+  // A start that hangs was never healthy, although its fault is dated from the moment at which it became late.
+  if (readyMs === undefined && timeOf(run, 'starting') !== undefined)
+    return { hasFailed, healthy: never, goodStart: never };
+  const healthy = until(
+    hasFailed ? failedMs - LEAD_UP_MS : (timeOf(run, 'stopping') ?? Infinity) - ONSET_MARGIN_MS,
+  );
+  if (readyMs === undefined || (failedMs ?? Infinity) - readyMs <= MIN_UPTIME_MS)
+    return { hasFailed, healthy, goodStart: never };
+  const start = until(readyMs + STARTUP_MS);
+  if (!hasFailed) return { hasFailed, healthy, goodStart: healthy.toMs > readyMs ? start : until(readyMs) };
+  const survived = { start, rest: { fromMs: start.toMs, toMs: failedMs + 1 } };
+  return {
+    hasFailed,
+    healthy,
+    goodStart: until(readyMs),
+    ...(failedMs - readyMs >= WORKED_MS && { survived }),
+  };
+};
+
+/** The health of each run, oldest first. */
+export const healthOfRuns = (events: readonly RunEvent[]): readonly RunHealth[] => {
+  // Nothing speaks against the time before the first known start.
+  const isStartKnown = events[0] === undefined || isStart(events[0]);
+  const runs = [...(isStartKnown ? [{ events: [] }] : []), ...runsOf(events)];
   const beginningsMs = runs.map(({ events: [first] }, index): number => {
-    const previous = runs[index - 1]?.events.at(-1);
-    if (first === undefined || (previous === undefined && !isStart(first))) return -Infinity;
-    return Math.max(first.atMs - EARLY_MS, (previous?.atMs ?? -Infinity) + 1);
+    const previousEndMs = runs[index - 1]?.events.at(-1)?.atMs ?? -Infinity;
+    return index === 0 || !first ? -Infinity : Math.max(first.atMs - EARLY_MS, previousEndMs + 1);
   });
-  // Nothing speaks against the time before the first known run.
-  const healthy: Span[] = [{ fromMs: -Infinity, toMs: beginningsMs[0] ?? Infinity }];
-  const goodStarts: Span[] = [];
-  for (const [index, run] of runs.entries()) {
-    const [fromMs = 0, nextMs = Infinity] = beginningsMs.slice(index, index + 2);
-    const { untilMs, startUntilMs } = healthOf(run);
-    healthy.push({ fromMs, toMs: Math.min(untilMs, nextMs) });
-    goodStarts.push({ fromMs, toMs: Math.min(startUntilMs, nextMs) });
-  }
-  const isNotEmpty = ({ fromMs, toMs }: Span): boolean => toMs > fromMs;
-  return { healthy: healthy.filter(isNotEmpty), goodStarts: goodStarts.filter(isNotEmpty) };
+  return runs.map((run, index) =>
+    healthOf(run, { fromMs: beginningsMs[index] ?? 0, toMs: beginningsMs[index + 1] ?? Infinity }),
+  );
 };

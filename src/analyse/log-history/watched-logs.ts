@@ -9,6 +9,7 @@ import { groupsOf } from '../../model/collections.ts';
 import type { LogLine } from '../../model/observation.ts';
 import { sortByScores } from '../../model/sort-by-scores.ts';
 import { type Bin, type Coverage, mergeBins, SILENCE } from '../episodes.ts';
+import { hasAlwaysBeenThere } from './always-there.ts';
 import type { Log, LogHistory } from './history.ts';
 import { type Kind, lastMsOf } from './kinds.ts';
 
@@ -17,6 +18,7 @@ export type Series = {
   readonly kinds: Group<Kind>;
   readonly bins: readonly Bin[];
   readonly line: LogLine;
+  /** The lines read like errors, and their past does not speak against that. */
   readonly isError: boolean;
 };
 
@@ -57,13 +59,17 @@ export const seriesOf = (kinds: Group<Kind>): Series => {
 
 const watchedLogOf = (logs: Group<Log>): WatchedLog => {
   const kinds = logs.flatMap((log) => [...log.kinds.values()]).filter(({ bins }) => bins.length > 0);
+  const past = logs.find((log) => log.past)?.past;
+  const series = groupsOf(kinds, ({ stemId }) => stemId)
+    .map(seriesOf)
+    .toSorted((one, other) => lastMsOf(one) - lastMsOf(other));
   return {
     name: logs[0].watchedAs ?? '',
     isFile: logs[0].isFile,
-    past: logs.find(({ past }) => past)?.past,
-    series: groupsOf(kinds, ({ stemId }) => stemId)
-      .map(seriesOf)
-      .toSorted((one, other) => lastMsOf(one) - lastMsOf(other)),
+    past,
+    series: series.map((one) =>
+      past && hasAlwaysBeenThere(one, series, past) ? { ...one, isError: false } : one,
+    ),
     firstErrors: mergeBins(logs.map(({ firstErrors }) => firstErrors)),
     lastLine: sortByScores(logs, ({ lastLine }) => [lastLine?.atMs ?? 0])[0]?.lastLine,
   };

@@ -5,12 +5,18 @@
 
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { agedLinesOf } from '../../../src/analyse/log-samples.ts';
+import { addJournalLines, addSummary, newLogHistory } from '../../../src/analyse/log-history/history.ts';
+import {
+  type AgedLine,
+  agedLinesOf,
+  type FaultOnset,
+  sampleOf,
+  withFileLines,
+} from '../../../src/analyse/log-samples.ts';
 import { nextSteps } from '../../../src/diagnose/next-steps.ts';
 import { parseRecords } from '../../../src/logs/journal-record.ts';
 import { templateOf } from '../../../src/logs/line-kind.ts';
-import { type AgedLine, type FaultOnset, sampleOf, withFileLines } from '../../../src/logs/unusual-lines.ts';
-import type { Observation, UnitFacts } from '../../../src/model/observation.ts';
+import type { LogLine, Observation, UnitFacts } from '../../../src/model/observation.ts';
 import { journalExcerptOf } from '../../../src/observe/journal/log-samples.ts';
 import { READ_LOG, restartStep } from '../../helpers/screen-text.ts';
 import {
@@ -48,7 +54,7 @@ const logSample = (
 ): Observation => ({
   kind: 'logSamples',
   node,
-  response: [{ unit: 'iam.service', atMs: nowMs, ...sampleOf(agedLines, onset) }],
+  response: [{ unit: 'iam.service', atMs: nowMs, ...sampleOf(newLogHistory(), agedLines, onset) }],
 });
 
 const worldWithIamDown = (facts: Partial<UnitFacts>): World => {
@@ -265,5 +271,110 @@ test.each([
     { ...common, from: 'systemd', atMs: 3000, text: end },
   ] as const;
   const agedLines = log.map((line) => ({ line, agoMs: 60_000 - line.atMs }));
-  expect(sampleOf(agedLines, { agoMs: 1000, run: 'a' }).usual?.length).toBe(usualCount);
+  expect(sampleOf(newLogHistory(), agedLines, { agoMs: 1000, run: 'a' }).usual?.length).toBe(usualCount);
+});
+
+describe('the lines that good starts have too', () => {
+  const NOW_MS = 1e9;
+  /** systemd 257 has logged these two remarks. The first comes from the process that prepares the command. */
+  const UNSET = 'iam.service: Referenced but unset environment variable evaluates to an empty string: OPTS';
+  const UNSAFE =
+    "/etc/systemd/system/iam.service:2: Unit uses KillMode=none. This is unsafe, as it disables systemd's process lifecycle management for the service.";
+  const NO_PLUGINS = 'cannot open /etc/iam/plugins.d: No such file or directory';
+  const NO_CACHE = 'error: the cache of keys is invalid';
+  const SCHEMA = 'ERROR schema version 12 is newer than this release';
+
+  const lineOf = (
+    invocation: string,
+    agoS: number,
+    text: string,
+    fields: Partial<LogLine> = {},
+  ): LogLine => ({
+    unit: 'iam.service',
+    atMs: NOW_MS - agoS * 1000,
+    priority: 6,
+    from: 'unit',
+    invocation,
+    text,
+    ...fields,
+  });
+  const startOf = (run: string, agoS: number, texts: readonly string[]): readonly LogLine[] => [
+    lineOf(run, agoS, 'Started iam.service.', { from: 'systemd' }),
+    lineOf(run, agoS - 0.05, UNSET, { priority: 4 }),
+    ...texts.map((text) => lineOf(run, agoS - 0.1, text)),
+  ];
+  const failureOf = (run: string, agoS: number): LogLine =>
+    lineOf(run, agoS, "iam.service: Failed with result 'exit-code'.", { from: 'systemd', priority: 4 });
+  const stopOf = (run: string, agoS: number): LogLine =>
+    lineOf(run, agoS, 'Stopping iam.service...', { from: 'systemd' });
+  const failedRun = (...texts: readonly string[]) => [...startOf('bad', 2, texts), failureOf('bad', 1.8)];
+
+  const quoteFor = (lines: readonly LogLine[], history = newLogHistory()) => {
+    const failed = worldWithIamDown({ ...FAILED, exitCode: 1, invocation: 'bad' });
+    const agedLines = lines.map((line) => ({ line, agoMs: NOW_MS - line.atMs }));
+    const sample = {
+      unit: 'iam.service',
+      atMs: failed.nowMs,
+      ...sampleOf(history, agedLines, { run: 'bad' }),
+    };
+    return quotedLogLine(
+      withObservations(failed, [{ kind: 'logSamples', node: 'node02', response: [sample] }]),
+    );
+  };
+
+  test('a remark of systemd is no cause, even at the first start', () => {
+    expect(quoteFor(failedRun('the licence ran out on Friday'))).toBeUndefined();
+  });
+
+  test.each([
+    ['was stopped', [stopOf('good', 10)]],
+    ['crashed after two minutes', [failureOf('good', 10)]],
+    [
+      'had a remark on its unit file',
+      [lineOf('good', 120, UNSAFE, { from: 'systemd', priority: 4 }), stopOf('good', 10)],
+    ],
+  ])('the errors of a good start displace no new one, if that run %s', (_, end) => {
+    const harmless = [NO_CACHE, NO_PLUGINS];
+    expect(quoteFor([...startOf('good', 130, harmless), ...end, ...failedRun(...harmless, SCHEMA)])).toBe(
+      'schema version 12 is newer than this release',
+    );
+  });
+
+  test('a known error of a good start is quoted if the failed run has no other', () => {
+    expect(
+      quoteFor([...startOf('good', 130, [NO_PLUGINS]), stopOf('good', 10), ...failedRun(NO_PLUGINS)]),
+    ).toBe(NO_PLUGINS);
+  });
+
+  test('a start that has failed after half a minute was not a good one', () => {
+    const lines = [...startOf('slow', 40, [NO_CACHE]), failureOf('slow', 10), ...failedRun(NO_CACHE)];
+    expect(quoteFor(lines)).toBe('the cache of keys is invalid');
+  });
+
+  test('an error that a run has logged from its start until its end is no line of a good start', () => {
+    const retries = [90, 50, 11].map((agoS) => lineOf('slow', agoS, NO_CACHE));
+    const lines = [...startOf('slow', 130, [NO_CACHE]), ...retries, failureOf('slow', 10)];
+    expect(quoteFor([...lines, ...failedRun(NO_CACHE)])).toBe('the cache of keys is invalid');
+  });
+
+  test('a good start counts although only the summary of the journal reaches back to it', () => {
+    const history = newLogHistory();
+    const episodes = [...startOf('good', 90_000, [NO_CACHE]), stopOf('good', 10)].map(
+      ({ invocation: _, ...line }) => ({ line, count: 1, lastMs: line.atMs }),
+    );
+    addSummary(history, { kind: 'journal-summary', untilMs: NOW_MS, episodes });
+    expect(quoteFor(failedRun(NO_CACHE, SCHEMA))).toContain('cache');
+    expect(quoteFor(failedRun(NO_CACHE, SCHEMA), history)).toContain('schema');
+  });
+
+  test('a long restart loop displaces no good start, and does not make its own error usual', () => {
+    const history = newLogHistory();
+    const loop = Array.from({ length: 600 }, (_, index) => [
+      ...startOf(`run ${index}`, 3005 - 5 * index, [NO_CACHE, SCHEMA]),
+      failureOf(`run ${index}`, 3004 - 5 * index),
+    ]);
+    const lines = [...startOf('good', 9000, [NO_CACHE]), stopOf('good', 3010), ...loop.flat()];
+    addJournalLines(history, { kind: 'journal-lines', lines, logs: new Map() });
+    expect(quoteFor([...lines.slice(-50), ...failedRun(NO_CACHE, SCHEMA)], history)).toContain('schema');
+  });
 });

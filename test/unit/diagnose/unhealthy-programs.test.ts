@@ -7,8 +7,9 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { planAction } from '../../../src/act/plan/plan.ts';
+import { newLogHistory } from '../../../src/analyse/log-history/history.ts';
+import { sampleOf } from '../../../src/analyse/log-samples.ts';
 import { nextSteps } from '../../../src/diagnose/next-steps.ts';
-import { sampleOf } from '../../../src/logs/unusual-lines.ts';
 import type { ProbeResult } from '../../../src/model/observation.ts';
 import { knownSoftwareNamed, recordedResult } from '../../helpers/known-software.ts';
 import {
@@ -400,7 +401,11 @@ describe('etcd', () => {
         } as const;
         return { line, agoMs: 0 };
       });
-    const sample = { unit: 'etcd.service', atMs: down.nowMs, ...sampleOf(lines, { agoMs: 0, run: 'a1' }) };
+    const sample = {
+      unit: 'etcd.service',
+      atMs: down.nowMs,
+      ...sampleOf(newLogHistory(), lines, { agoMs: 0, run: 'a1' }),
+    };
     return diagnosisOf(withObservations(down, [{ kind: 'logSamples', node: 'node03', response: [sample] }]));
   };
 

@@ -13,7 +13,8 @@ import { tmpdir, userInfo } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { newNodeAnalysis } from '../../../../src/analyse/analyse.ts';
-import { repeatingErrors } from '../../../../src/analyse/log-history/error-patterns.ts';
+import { repeatingErrors } from '../../../../src/analyse/log-history/repeating-errors.ts';
+import { watchedLogsOf } from '../../../../src/analyse/log-history/watched-logs.ts';
 import { builtinTopology } from '../../../../src/config/topology/builtin.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import { remoteCommand } from '../../../../src/model/text/shell-quote.ts';
@@ -198,7 +199,7 @@ const collectErrors = async ({ shell }: ReturnType<typeof fakeNode>) => {
     logFilesCollector,
     {},
   )({ shell, snapshot, analysis, units: ['iam.service'], topology: builtinTopology() });
-  return [...analysis.logs.files.values()].flatMap((tally) => repeatingErrors(tally, Date.now()));
+  return watchedLogsOf(analysis.logs).flatMap((log) => repeatingErrors(log, Date.now()));
 };
 /** Returns one log line per second, from `fromS` to `toS` seconds ago. */
 const linesEverySecond = (fromS: number, toS: number, text: string): string =>

@@ -1,9 +1,9 @@
 /** Tests which log lines count as new. */
 
 import { expect, it } from 'vitest';
-import { addMeasurement, newNodeAnalysis } from '../../../src/analyse/analyse.ts';
-import type { Measurement } from '../../../src/model/measurement-schema.ts';
-import type { LogLine } from '../../../src/model/observation.ts';
+import { addMeasurement, newNodeAnalysis } from '../../../../src/analyse/analyse.ts';
+import type { Measurement } from '../../../../src/model/measurement-schema.ts';
+import type { LogLine } from '../../../../src/model/observation.ts';
 
 const NOW_MS = 1_800_000_000_000;
 const MINUTE_MS = 60_000;
@@ -142,7 +142,7 @@ it('keeps the line of a quiet unit, and an error of a talkative one, however muc
 });
 
 it('lists the lines of services whose names only begin like those of logins', () => {
-  const units = ['user-api.service', 'session-store.service', 'ssh-gateway.service'];
+  const units = ['user-api.service', 'ssh-gateway.service', 'session-store.service'];
   const lines = units.map((unit) => line(1, 'Worker suspended', { unit }));
   expect(logErrorsAfter(summary([USUAL, ...lines]))?.newLines?.map(({ unit }) => unit)).toEqual(units);
 });
@@ -150,4 +150,50 @@ it('lists the lines of services whose names only begin like those of logins', ()
 it("never lists the arguments of a sudo command from a service's own log", () => {
   const call = line(1, 'deploy : PWD=/ ; USER=root ; COMMAND=/usr/sbin/rabbitmqctl add_user bob swordfish');
   expect(textsAfter(summary([USUAL]), feed([call]))).toEqual([]);
+});
+
+/** A line every two seconds, until `untilMinutes` ago. */
+const everyTwoSeconds = (fromMinutes: number, untilMinutes: number, text: string): readonly LogLine[] =>
+  Array.from({ length: (fromMinutes - untilMinutes) * 30 }, (_, index) =>
+    line(fromMinutes - index / 30, text),
+  );
+
+const IGNORED = 'Info: Ignoring request from client 10.0.0.7';
+const RESTART = line(2.01, 'Started worker.service.', { from: 'systemd' });
+
+it('lists a new kind that keeps repeating at any level, even if it began with a restart', () => {
+  const lines = [RESTART, line(2, 'Info: Ready'), ...everyTwoSeconds(2, 0, IGNORED)];
+  expect(logErrorsAfter(summary([USUAL]), feed(lines))?.newLines).toMatchObject([
+    { text: 'Ignoring request from client <address>', count: 60, priority: 6, isRepeating: true },
+  ]);
+});
+
+it('takes the steady lines of a first run for its work', () => {
+  expect(textsAfter(summary([]), feed([RESTART, ...everyTwoSeconds(2, 0, IGNORED)]))).toEqual([]);
+});
+
+it('no longer calls a kind repeating once it has ended', () => {
+  const { newLines } = logErrorsAfter(summary([USUAL]), feed(everyTwoSeconds(3, 2, IGNORED))) ?? {};
+  expect(newLines?.map(({ isRepeating }) => isRepeating)).toEqual([undefined]);
+});
+
+it('counts a line once although the feed, a query and an excerpt have it', () => {
+  const lines = everyTwoSeconds(0.5, 0, IGNORED);
+  const query: Measurement = { kind: 'journal-history', log: UNIT, lines: lines.slice(0, 10) };
+  const excerpt: Measurement = {
+    kind: 'log-excerpts',
+    atMs: NOW_MS,
+    snapshot: { atMs: NOW_MS, uptimeMs: 0, wallMs: NOW_MS },
+    excerpts: [{ unit: UNIT, journal: lines.slice(0, 12).map((one) => ({ line: one })), fileLines: [] }],
+  };
+  const readings = [summary([USUAL]), feed(lines.slice(0, 5)), query, excerpt, feed(lines.slice(5))];
+  expect(logErrorsAfter(...readings)?.newLines).toMatchObject([{ count: 15 }]);
+});
+
+it('dates a routine error by its first episode, so that it is no first sign of a fault', () => {
+  const errors = [300, 200, 0].map((agoMinutes) => line(agoMinutes, 'ERROR: the report is empty'));
+  const live: Measurement = { kind: 'journal-lines', lines: errors.slice(2), logs: new Map([[UNIT, UNIT]]) };
+  expect(logErrorsAfter(summary(errors.slice(0, 2)), live)?.patterns).toMatchObject([
+    { firstMs: errors[0]?.atMs },
+  ]);
 });

@@ -1,6 +1,7 @@
 /** Tests the diagnosis of a service that has never worked on its node, because it was provisioned with a mistake. */
 
 import { expect, it } from 'vitest';
+import { newLogHistory } from '../../../../src/analyse/log-history/history.ts';
 import { analyseExcerpts } from '../../../../src/analyse/log-samples.ts';
 import { nextSteps } from '../../../../src/diagnose/next-steps.ts';
 import type { Observation, UnitFacts } from '../../../../src/model/observation.ts';
@@ -89,11 +90,15 @@ it.each([
 
 it('dates the work of a unit in an earlier boot by the wall clock', () => {
   const line = { unit, atMs: 1_000_000, priority: 6, from: 'unit', invocation: 'a', text: 'ready' } as const;
-  const [sample] = analyseExcerpts({
-    kind: 'log-excerpts',
-    atMs: START_MS,
-    snapshot: { atMs: START_MS, uptimeMs: 10_000, wallMs: 1_600_000 },
-    excerpts: [{ unit, journal: [{ line }], fileLines: [] }],
-  });
+  const [sample] = analyseExcerpts(
+    newLogHistory(),
+    {
+      kind: 'log-excerpts',
+      atMs: START_MS,
+      snapshot: { atMs: START_MS, uptimeMs: 10_000, wallMs: 1_600_000 },
+      excerpts: [{ unit, journal: [{ line }], fileLines: [] }],
+    },
+    { snapshot: undefined },
+  );
   expect(sample?.workedAtMs).toBe(START_MS - 600_000);
 });
