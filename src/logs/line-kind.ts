@@ -38,7 +38,7 @@ export type LineKind = {
 };
 
 /** All requests that have not failed are of one kind, because a client chooses their words. */
-export const REQUESTS: LineKind = { id: '/', stemId: '/', words: [], isError: false };
+const REQUESTS: LineKind = { id: '/', stemId: '/', words: [], isError: false };
 
 /** Lines are of one kind if their messages are equal apart from numbers and ids, and all or none report a failure. */
 export const kindOf = (line: LogLine): LineKind => {

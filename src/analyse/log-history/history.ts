@@ -72,7 +72,7 @@ export const SUDO_LINE = /^\s{0,32}\S{1,64} : .{0,1000}(?:COMMAND=|\(command con
 /** An instance that is named after a connection, a date or an id, and so has no past of its own. */
 const PASSING_INSTANCE = /@(?=.{0,255}(?:\d-\d|[\da-f]{8})).{0,255}\./u;
 
-export const logNameOf = (unit: UnitName): string => unit.replace(PASSING_INSTANCE, '@.');
+const logNameOf = (unit: UnitName): string => unit.replace(PASSING_INSTANCE, '@.');
 
 /** Returns the log of a unit or a file, which becomes the most recently written one. */
 const touchLog = ({ logs }: LogHistory, unit: UnitName, path?: string, isWatched = false): Log => {
@@ -208,7 +208,10 @@ export const addExcerpt = (history: LogHistory, unit: UnitName, lines: readonly 
   const byPath = Map.groupBy(createEchoFilter()(lines), ({ file }) => file && unrotatedPath(file));
   for (const [path, logLines] of byPath) {
     const log = touchLog(history, unit, path, true);
-    addLines(history, log, logLines, 'query');
+    // The times in a file are guessed, and one in the future would hide the lines that its feed delivers until then.
+    const untilMs = log.isFile && log.past ? (log.counted?.fromMs ?? -Infinity) : Infinity;
+    const unreadLines = logLines.filter(({ atMs }) => atMs < untilMs);
+    addLines(history, log, unreadLines, 'query');
     if (!log.isFile) log.runEvents = withRunsOf(log.runEvents, logLines);
   }
 };

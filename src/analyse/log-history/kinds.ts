@@ -31,7 +31,7 @@ const CAPACITY = { kinds: 400, recent: 100, dropped: 100 };
 export const lastMsOf = ({ bins }: { readonly bins: readonly Bin[] }): number =>
   bins.at(-1)?.toMs ?? -Infinity;
 
-export const newKind = (kind: LineKind, quote: LogLine): Kind => ({
+const newKind = (kind: LineKind, quote: LogLine): Kind => ({
   ...kind,
   bins: [],
   outlines: [],

@@ -6,6 +6,7 @@
 # Opens: after
 # Right: Nothing is wrong.
 # False: logs new errors|keeps logging errors
+# shellcheck shell=bash
 prepare() { unit site "ExecStart=$SERVE"; }
 stage() {
   file /opt/tickets/serve 755 <<'END'
@@ -17,5 +18,5 @@ while sleep 1; do
 done
 END
   unit tickets ExecStart=/opt/tickets/serve
-  await '[ "$(journalctl -u tickets | grep -c TGS_REQ)" -ge 30 ]'
+  await 'journalctl -u tickets | grep TGS_REQ | tail -n +30 | grep -q .'
 }

@@ -9,6 +9,7 @@
 # Cause: ledger
 # Evidence: schema version 12 is newer
 # False: Referenced but unset|plugins\.d|is obsolete
+# shellcheck shell=bash
 prepare() {
   # journald cannot tell the unit of a process that has already ended, so the script pauses before it exits.
   file /opt/ledger/start 755 <<END

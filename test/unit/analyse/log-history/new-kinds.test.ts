@@ -197,3 +197,23 @@ it('dates a routine error by its first episode, so that it is no first sign of a
     { firstMs: errors[0]?.atMs },
   ]);
 });
+
+it('goes on counting the lines of a file after an excerpt with a line from the future', () => {
+  const file = '/var/log/worker.log';
+  const reading = (lines: readonly LogLine[]): Measurement => ({
+    kind: 'file-lines',
+    log: file,
+    lines: lines.map((one) => ({ ...one, file })),
+    coverage: { fromMs: USUAL.atMs, unread: [] },
+  });
+  const fileLines = [USUAL, line(-60, 'Job 18 is done')].map((one) => ({ ...one, file }));
+  const excerpt: Measurement = {
+    kind: 'log-excerpts',
+    atMs: NOW_MS,
+    snapshot: { atMs: NOW_MS, uptimeMs: 0, wallMs: NOW_MS },
+    excerpts: [{ unit: UNIT, journal: [], fileLines }],
+  };
+  expect(textsAfter(reading([USUAL]), excerpt, reading([line(1, 'Worker suspended')]))).toEqual([
+    'Worker suspended',
+  ]);
+});
