@@ -12,7 +12,13 @@ import type { Bin, Coverage, Span } from './episodes.ts';
 import { firstMsOf, lastMsOf } from './line-rates.ts';
 
 /** One kind of line of a log: when it was logged, the line that represents it, and whether it reports a failure. */
-export type LoggedKind = { readonly bins: readonly Bin[]; readonly line: LogLine; readonly isError: boolean };
+export type LoggedKind = {
+  readonly bins: readonly Bin[];
+  readonly line: LogLine;
+  readonly isError: boolean;
+  /** The parts of the kind, if it stands for several that begin with the same words. */
+  readonly kinds?: readonly { readonly bins: readonly Bin[]; readonly quote: LogLine }[];
+};
 
 export type Flow = {
   readonly outcome: Outcome;
@@ -58,6 +64,14 @@ export const familyOf = ({ line, isError }: LoggedKind): Family => {
   families.set(line, family);
   return family;
 };
+
+/** Takes apart the kinds whose lines begin alike, but end with different outcomes: `status=sent`, `status=bounced`. */
+export const byOutcome = (kinds: readonly LoggedKind[]): readonly LoggedKind[] =>
+  kinds.flatMap((kind) => {
+    if (kind.isError || kind.kinds === undefined || kind.kinds.length === 1) return kind;
+    const parts = kind.kinds.map(({ bins, quote }) => ({ bins, line: quote, isError: false }));
+    return parts.every((part) => familyOf(part).outcome === familyOf(kind).outcome) ? kind : parts;
+  });
 
 export const binsOf = (parts: readonly { readonly bins: readonly Bin[] }[]): readonly Bin[] =>
   parts.flatMap(({ bins }) => bins);

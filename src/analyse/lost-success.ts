@@ -15,6 +15,7 @@ import { NEW_NORMAL_MS } from './baseline.ts';
 import { type Coverage, SILENCE, type Span } from './episodes.ts';
 import {
   binsOf,
+  byOutcome,
   type Flow,
   type FlowLog,
   familyOf,
@@ -248,9 +249,10 @@ const workingBeside = (recent: readonly Flow[], log: FlowLog): LostSuccess | und
 
 /** Whether the older lines of a log are worth reading: failures repeat, or no work has been logged since one. */
 export const mayHaveLostSuccess = (kinds: readonly LoggedKind[], nowMs: number): boolean => {
-  const failures = binsOf(kinds.filter((kind) => isFailure(familyOf(kind).outcome)));
+  const parts = byOutcome(kinds);
+  const failures = binsOf(parts.filter((kind) => isFailure(familyOf(kind).outcome)));
   if (countWithin(failures, nowMs - SILENCE.maxMs, Infinity) > 2) return true;
-  const successes = binsOf(kinds.filter((kind) => familyOf(kind).outcome === 'success'));
+  const successes = binsOf(parts.filter((kind) => familyOf(kind).outcome === 'success'));
   const lastSuccessMs = lastMsOf(successes);
   // The few warnings of a start are no reason.
   const lastedMs = lastMsOf(failures) - firstMsOf(failures, lastSuccessMs);
@@ -271,7 +273,7 @@ export const lostSuccessOf = (
   nowMs: number,
 ): LostSuccess | undefined => {
   if (kinds.length === 0) return undefined;
-  const log = flowLogOf(kinds, past, nowMs);
+  const log = flowLogOf(byOutcome(kinds), past, nowMs);
   if (!log.results.some(mayBeUsual)) return undefined;
   const latest = sortByScores(log.failures, ({ bins }) => [lastMsOf(bins)]);
   const countSince = ({ bins }: Flow, ms: number): number => countWithin(bins, log.known.toMs - ms, Infinity);

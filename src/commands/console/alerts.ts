@@ -7,9 +7,11 @@
  * 3. `alertForGrade` reports a changed grade, or else `alertForNewCause` a further cause. Both suppress repeats.
  */
 
+import { evidenceOfHeadline } from '../../diagnose/clues/clues.ts';
 import { detectorOf } from '../../diagnose/detectors/list.ts';
 import { claimOf } from '../../diagnose/link/claims.ts';
 import { causeText } from '../../diagnose/reasons/cause-text.ts';
+import { LOG_ERRORS } from '../../diagnose/signals/log-errors.ts';
 import { lastStarts } from '../../diagnose/signals/starts.ts';
 import { verdictSentence } from '../../diagnose/summary/headline.ts';
 import type { Cluster, Headline, Verdict } from '../../model/cluster.ts';
@@ -176,6 +178,10 @@ const withoutGuess = ({ users = '', guess = '' }: Headline): string => users.rep
 const withClaim = (label: Headline['causeLabel'], text: string): string =>
   label === 'suspect' || label === 'symptom' ? `${label}: ${text}` : text;
 
+/** The error that the header quotes below a finding about a log; empty if there is none. */
+const loggedError = (cluster: Cluster): string =>
+  (cluster.findings[0]?.kind === LOG_ERRORS && evidenceOfHeadline(cluster)[0]?.text) || '';
+
 type AlertDecision = { readonly state: AlertState; readonly alert?: Alert };
 
 /** The cluster's verdict is only "degraded" while requests still work, but a lost quorum must alert as "down". */
@@ -247,7 +253,7 @@ const alertForGrade = (
       verdict: alertVerdict(cluster),
       sentence: `${prefix}${verdictSentence(cluster)}`,
       users: withoutGuess(headline),
-      cause: withClaim(headline.causeLabel, headline.cause ?? ''),
+      cause: withClaim(headline.causeLabel, headline.cause ?? loggedError(cluster)),
     },
   };
 };

@@ -18,6 +18,7 @@ import {
   membersOf,
   oncePerCluster,
 } from '../../model/lookup.ts';
+import { sortByScores } from '../../model/sort-by-scores.ts';
 import { formatAge } from '../../model/text/durations.ts';
 import { nodesPhrase } from '../../model/text/name-lists.ts';
 import { isUp } from '../../model/unit-state.ts';
@@ -162,7 +163,13 @@ export const cluesOf = (cause: Finding, cluster: Cluster): readonly Clue[] => {
   const errors = mayBeEffect(cause)
     ? logErrorsOf(cluster).filter((line) => isAboutFault(line, cause, cluster) && !isQuotedBy(cause, line))
     : [];
-  const [firstError, secondError, thirdError] = errorClues(errors, cluster);
+  // A finding about lost work is about the errors that have taken its place.
+  const isItsError = ({ lostLines, name }: NodeError): boolean =>
+    detectorOf(cause) === logErrors && lostLines !== undefined && cause.services.includes(name);
+  const [firstError, secondError, thirdError] = errorClues(
+    sortByScores(errors, (error) => [isItsError(error)]),
+    cluster,
+  );
   const peersErrors = errorsOfPeersAbout(cause, cluster).filter((error) =>
     isAboutFault(error, cause, cluster),
   );

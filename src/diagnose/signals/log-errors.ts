@@ -93,8 +93,9 @@ const isReportedElsewhere = ({ instance, text }: NodeError, cluster: ClusterHeal
 };
 
 /**
- * Returns the repeating errors that no maintenance covers, the most likely cause first. They are sorted by
- * `vaguenessOf`, then by when they began, then by dependency level (dependencies first), then by severity.
+ * Returns the repeating errors that no maintenance covers, the most likely cause first. Those that cost no work come
+ * last. The others are sorted by `vaguenessOf`, then by when they began, then by dependency level (dependencies first),
+ * then by severity.
  */
 export const logErrorsOf = oncePerCluster((cluster): readonly NodeError[] => {
   const nodeErrors = [...cluster.facts.logErrors.keys()].flatMap((node) =>
@@ -118,6 +119,7 @@ export const logErrorsOf = oncePerCluster((cluster): readonly NodeError[] => {
   const levelOf = ({ name }: NodeError): number => serviceByName(cluster.topology, name)?.level ?? 0;
   return nodeErrors.toSorted(
     (one, other) =>
+      Number(one.isHarmless ?? false) - Number(other.isHarmless ?? false) ||
       vaguenessOf(one) - vaguenessOf(other) ||
       timeSlotOf(one) - timeSlotOf(other) ||
       levelOf(one) - levelOf(other) ||

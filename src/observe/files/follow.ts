@@ -41,7 +41,8 @@ export type FileRange = Range & {
 export const RANGE_BYTES = 512 * 1024;
 const READING_BYTES = 4 * 1024 ** 2;
 const SAMPLE_BYTES = 128 * 1024;
-const HEAD_BYTES = 4 * 1024;
+/** About as many lines as the node sends of one range. They show the usual lines after errors have filled the end. */
+const HEAD_BYTES = 14 * 1024;
 
 export const isCompressed = (path: string): boolean => /\.(?:[gx]z|bz2|zst|lz4|zip)$/u.test(path);
 
@@ -99,7 +100,7 @@ const firstRanges = (file: LogFile, maxBytes: number): readonly FileRange[] => {
   const tail = tailRange(file, 'latest', 0, maxBytes);
   const head = { ...rangeFieldsOf(file), age: 'past', from: 0, bytes: SAMPLE_BYTES, skipped: 0 } as const;
   if (file.isAccessLog) return tail.from >= SAMPLE_BYTES ? [head, tail] : [tail];
-  if (file.bytes < 2 * HEAD_BYTES) return [tail];
+  if (file.bytes <= HEAD_BYTES) return [tail];
   // Only the last lines of a range are sent, so the first sample of a text log is small.
   return [
     { ...head, bytes: HEAD_BYTES },

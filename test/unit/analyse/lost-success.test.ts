@@ -168,6 +168,18 @@ test.each([
   expect(mayHaveLostSuccess(kindsAt(30, lines), msOf(30))).toBe(true);
 });
 
+test('lines that were counted together are told apart by their outcome', () => {
+  const lines = [...regular('job 17 status=sent', -120, 0, 2), ...regular('job 17 status=bounced', 0, 60, 2)];
+  const parts = kindsAt(30, lines);
+  const together = {
+    bins: parts.flatMap(({ bins }) => bins),
+    line: lineAt('job 17 status=sent', -120),
+    isError: false,
+    kinds: parts.map(({ bins, line }) => ({ bins, quote: line })),
+  };
+  expect(lostSuccessOf([together], undefined, msOf(30))?.state).toBe('failing');
+});
+
 test('a line of success needs no word of success', () => {
   const lines = [
     ...regular('job 17 received', -120, 60, 2),

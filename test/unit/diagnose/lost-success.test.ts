@@ -44,7 +44,8 @@ const evaluateWith = (result: Partial<NodeResults['logErrors']>, nodes = NODES) 
 };
 
 test('a failure at any level is an outage if it has replaced the usual lines on every node', () => {
-  const cluster = evaluateWith({ lostSuccesses: [FAILING] });
+  const olderError = { ...errorOf('cannot open the cache'), sinceMs: START_MS - 120_000 };
+  const cluster = evaluateWith({ lostSuccesses: [FAILING], errors: [olderError] });
   expect(cluster.headline).toMatchObject({
     verdict: 'down',
     users: '"invoice … was sent" has fallen from 200/min to 20/min.',
