@@ -1,5 +1,6 @@
 /** The schemas of the log lines of units, and of the samples and repeating errors that are derived from them. */
 import * as z from 'zod';
+import { lostSuccessSchema } from './lost-success.ts';
 import type { Shape } from './schema.ts';
 
 export const logLineSchema = z.object({
@@ -24,6 +25,8 @@ export const logSampleSchema = z.object({
   atMs: z.number(),
   /** Hashes of the lines that the unit logged while healthy; absent if the journal covers no healthy period. */
   usual: z.array(z.string()).optional(),
+  /** Hashes of the errors among them that the unit's good starts have had. */
+  ofGoodStarts: z.array(z.string()).optional(),
   /** The time of the first journal line of the unit's oldest run that worked, by our clock. */
   workedAtMs: z.number().optional(),
   /** The unit's unusual warnings and errors since the fault began, and systemd's lines, oldest first. */
@@ -40,7 +43,7 @@ const repeatingErrorSchema = logLineSchema
     perMinute: z.number(),
     /** False if the unit's log does not go back far enough to prove that the error is new. */
     isNew: z.boolean(),
-    /** A line that the unit used to log steadily stopped when this error began. */
+    /** Only in older recordings: a line that the unit used to log steadily stopped when this error began. */
     hasReplacedUsual: z.boolean().optional(),
   });
 /** An error that a unit logs repeatedly, with one example line. */
@@ -70,6 +73,8 @@ const newLineSchema = logLineSchema.pick({ unit: true, priority: true, file: tru
   text: z.string(),
   /** A large count is rounded down, so that a steady line does not change the facts all the time. */
   count: z.number(),
+  /** The line is still logged again and again. */
+  isRepeating: z.boolean().optional(),
 });
 /** A kind of line that a unit has not logged before. */
 export type NewLine = Shape<typeof newLineSchema>;
@@ -85,6 +90,8 @@ export const logErrorsSchema = z.object({
   lastCommandMs: z.number().optional(),
   /** All recent errors, also the usual ones. Absent if there are none. */
   patterns: z.array(errorPatternSchema).optional(),
+  /** The logs whose usual lines of success have stopped or become rare. Absent if there are none. */
+  lostSuccesses: z.array(lostSuccessSchema).optional(),
   /** The units whose steady flow of lines has stopped at `sinceMs`. Recordings omit `text`, which is the last line. */
   silences: z
     .array(

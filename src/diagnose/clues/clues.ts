@@ -5,8 +5,8 @@
  */
 
 import { blamesPeer } from '../../logs/error-line.ts';
+import { templateOf } from '../../logs/line-kind.ts';
 import { messageOf } from '../../logs/message.ts';
-import { templateOf } from '../../logs/new-lines.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { EvidenceGrade, Finding } from '../../model/finding.ts';
 import type { NodeName } from '../../model/inventory.ts';
@@ -18,6 +18,7 @@ import {
   membersOf,
   oncePerCluster,
 } from '../../model/lookup.ts';
+import { sortByScores } from '../../model/sort-by-scores.ts';
 import { formatAge } from '../../model/text/durations.ts';
 import { nodesPhrase } from '../../model/text/name-lists.ts';
 import { isUp } from '../../model/unit-state.ts';
@@ -76,7 +77,8 @@ const errorClues = (errors: readonly NodeError[], { atMs, nodes: allNodes }: Clu
           const { text = '', perMinute, sinceMs = atMs } = occurrences[0] ?? {};
           const nodes = [...new Set(occurrences.map(({ node }) => node))].toSorted();
           const quote = messageOf(text);
-          const rateText = `${perMinute}/min for ${formatAge(atMs - sinceMs)}`;
+          const age = formatAge(atMs - sinceMs);
+          const rateText = perMinute ? `${perMinute}/min for ${age}` : `${age} ago`;
           const clue: Clue = {
             label: 'log',
             grade: CLUE_GRADES.log,
@@ -161,7 +163,13 @@ export const cluesOf = (cause: Finding, cluster: Cluster): readonly Clue[] => {
   const errors = mayBeEffect(cause)
     ? logErrorsOf(cluster).filter((line) => isAboutFault(line, cause, cluster) && !isQuotedBy(cause, line))
     : [];
-  const [firstError, secondError, thirdError] = errorClues(errors, cluster);
+  // A finding about lost work is about the errors that have taken its place.
+  const isItsError = ({ lostLines, name }: NodeError): boolean =>
+    detectorOf(cause) === logErrors && lostLines !== undefined && cause.services.includes(name);
+  const [firstError, secondError, thirdError] = errorClues(
+    sortByScores(errors, (error) => [isItsError(error)]),
+    cluster,
+  );
   const peersErrors = errorsOfPeersAbout(cause, cluster).filter((error) =>
     isAboutFault(error, cause, cluster),
   );

@@ -5,7 +5,7 @@
  */
 
 import { SILENCE } from '../../analyse/episodes.ts';
-import { errorsSince } from '../../analyse/error-tally.ts';
+import { errorsSince } from '../../analyse/log-history/error-patterns.ts';
 import { isAboutBackend } from '../../logs/backend-events.ts';
 import { bestErrorMessage, errorLine } from '../../logs/deciding-line.ts';
 import {
@@ -18,8 +18,8 @@ import {
 } from '../../logs/error-line.ts';
 import { ERROR, INFO } from '../../logs/log-types.ts';
 import { messageOf } from '../../logs/message.ts';
-import { newLinesOn, newRecordsAt } from '../../logs/new-lines.ts';
 import { endedByItself } from '../../logs/runs.ts';
+import { newLinesOn, newRecordsAt } from '../../logs/unusual-lines.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
 import { DOCKER_UNITS } from '../../model/containers.ts';
@@ -44,13 +44,14 @@ import { waitObstacle } from '../follow-ups/start-type.ts';
 import { backendsOf } from '../health/backends.ts';
 import { knownFailure, surroundingsOf } from '../steps/obstacles.ts';
 import { delaysOf, withInstances } from './delays.ts';
+import { type WeighedError, weighedErrors } from './lost-success.ts';
 import { peersNamedIn } from './named-peers.ts';
 import { failingRequests, instanceTraffic } from './requests.ts';
 
 export const LOG_ERRORS = 'log-errors';
 
 /** A repeating error on a node. `name` is the service's name. `instance` is undefined for another account's unit. */
-export type NodeError = RepeatingError & {
+export type NodeError = WeighedError & {
   readonly name: string;
   readonly node: string;
   readonly instance: InstanceState | undefined;
@@ -92,12 +93,13 @@ const isReportedElsewhere = ({ instance, text }: NodeError, cluster: ClusterHeal
 };
 
 /**
- * Returns the repeating errors that no maintenance covers, the most likely cause first. They are sorted by
- * `vaguenessOf`, then by when they began, then by dependency level (dependencies first), then by severity.
+ * Returns the repeating errors that no maintenance covers, the most likely cause first. Those that cost no work come
+ * last. The others are sorted by `vaguenessOf`, then by when they began, then by dependency level (dependencies first),
+ * then by severity.
  */
 export const logErrorsOf = oncePerCluster((cluster): readonly NodeError[] => {
-  const nodeErrors = [...cluster.facts.logErrors].flatMap(([node, { errors }]) =>
-    (isSshUp(cluster, node) ? errors : []).flatMap((error) => {
+  const nodeErrors = [...cluster.facts.logErrors.keys()].flatMap((node) =>
+    (isSshUp(cluster, node) ? weighedErrors(node, cluster) : []).flatMap((error) => {
       const service = serviceAt(cluster, node, error.unit);
       const name = service?.name ?? unitLabel(systemdName(error.unit));
       const instance = service && instanceAt(cluster, { service: name, node });
@@ -117,6 +119,7 @@ export const logErrorsOf = oncePerCluster((cluster): readonly NodeError[] => {
   const levelOf = ({ name }: NodeError): number => serviceByName(cluster.topology, name)?.level ?? 0;
   return nodeErrors.toSorted(
     (one, other) =>
+      Number(one.isHarmless ?? false) - Number(other.isHarmless ?? false) ||
       vaguenessOf(one) - vaguenessOf(other) ||
       timeSlotOf(one) - timeSlotOf(other) ||
       levelOf(one) - levelOf(other) ||

@@ -3,6 +3,7 @@
  * its inode, so it is read to its end after a rotation has renamed it.
  */
 
+import { unrotatedPath } from '../../logs/file-lines.ts';
 import type { AccessLogSetting } from '../../model/server-configuration.ts';
 import type { UnitName } from '../../model/topology.ts';
 import type { NodeShell } from '../collect/shell.ts';
@@ -41,16 +42,13 @@ export type FileRange = Range & {
 export const RANGE_BYTES = 512 * 1024;
 const READING_BYTES = 4 * 1024 ** 2;
 const SAMPLE_BYTES = 128 * 1024;
-const HEAD_BYTES = 4 * 1024;
+/** About as many lines as the node sends of one range. They show the usual lines after errors have filled the end. */
+const HEAD_BYTES = 14 * 1024;
 
 export const isCompressed = (path: string): boolean => /\.(?:[gx]z|bz2|zst|lz4|zip)$/u.test(path);
 
 export const isNamedLikeAccessLog = (path: string): boolean =>
   /access/iu.test(path.slice(path.lastIndexOf('/')));
-
-/** The path without the date or number of a rotation, which is the same for all generations of a log. */
-export const unrotatedPath = (path: string): string =>
-  path.replace(/[._-]?\d{4}-?\d\d-?\d\d[\d_]*|(?:\.\d{1,3})?(?:\.(?:[gx]z|bz2|zst))?$/gu, '');
 
 /**
  * Whether a file is an earlier generation of its log. Some servers write to a name with a date, so a suffix is not
@@ -99,7 +97,7 @@ const firstRanges = (file: LogFile, maxBytes: number): readonly FileRange[] => {
   const tail = tailRange(file, 'latest', 0, maxBytes);
   const head = { ...rangeFieldsOf(file), age: 'past', from: 0, bytes: SAMPLE_BYTES, skipped: 0 } as const;
   if (file.isAccessLog) return tail.from >= SAMPLE_BYTES ? [head, tail] : [tail];
-  if (file.bytes < 2 * HEAD_BYTES) return [tail];
+  if (file.bytes <= HEAD_BYTES) return [tail];
   // Only the last lines of a range are sent, so the first sample of a text log is small.
   return [
     { ...head, bytes: HEAD_BYTES },

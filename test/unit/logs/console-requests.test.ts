@@ -3,6 +3,8 @@
  * health endpoint. Real errors must remain.
  */
 import { expect, it } from 'vitest';
+import { newLogHistory } from '../../../src/analyse/log-history/history.ts';
+import { sampleOf } from '../../../src/analyse/log-samples.ts';
 import {
   AMBIGUOUS_HEALTH_PATHS,
   createEchoFilter,
@@ -10,7 +12,6 @@ import {
   NONEXISTENT_PATH,
 } from '../../../src/logs/console-requests.ts';
 import { isError, reportsFailure } from '../../../src/logs/error-line.ts';
-import { sampleOf } from '../../../src/logs/new-lines.ts';
 import type { LogLine } from '../../../src/model/observation.ts';
 
 const linesOf = (texts: readonly string[], fromMs = 0, unit = 'site.service'): LogLine[] =>
@@ -74,7 +75,9 @@ it('keeps 404 errors for other paths, for another unit, or long after discovery'
 it('does not quote errors caused by discovery as the cause of a fault', () => {
   const lines = linesOf([...PROBED_PATHS.flatMap(pythonNotFoundLines), 'ERROR: disk full']);
   const agedLines = lines.map((line) => ({ line, agoMs: 1000 }));
-  expect(errorsIn(sampleOf(agedLines, { agoMs: 2000, run: undefined }).lines)).toEqual(['ERROR: disk full']);
+  expect(errorsIn(sampleOf(newLogHistory(), agedLines, { agoMs: 2000, run: undefined }).lines)).toEqual([
+    'ERROR: disk full',
+  ]);
 });
 
 it.each([

@@ -5,7 +5,7 @@
 
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { countLines } from '../../../src/analyse/error-tally.ts';
+import { errorLogOf } from '../../../src/analyse/log-history/error-patterns.ts';
 import { LOG_LINES_KEPT } from '../../../src/facts/pushed-events.ts';
 import { errorLine, recordToShow } from '../../../src/logs/deciding-line.ts';
 import { mayExplain } from '../../../src/logs/error-line.ts';
@@ -139,9 +139,9 @@ describe('a stack trace', () => {
   });
 
   it('a stack trace counts as one error', () => {
-    const tally = { errorGroups: new Map(), ordinaryGroups: new Map() };
-    countLines(tally, journalLinesOf(readFixture('python-prefixed')));
-    expect([...tally.errorGroups.keys()]).toEqual(['*', 'RuntimeError Access denied for user app']);
+    expect(errorLogOf(journalLinesOf(readFixture('python-prefixed'))).errors).toMatchObject([
+      { text: expect.stringMatching(/^RuntimeError: .*Access denied for user/u), count: 1 },
+    ]);
   });
 
   it('a Go stack trace becomes one record with the panic message as its text', () => {

@@ -3,13 +3,10 @@
  * seconds.
  */
 import { expect, test } from 'vitest';
-import type { Span } from '../../../src/analyse/episodes.ts';
-import {
-  countLines,
-  type ErrorTally,
-  lineBeforeSilence,
-  repeatingErrors,
-} from '../../../src/analyse/error-tally.ts';
+import type { Span } from '../../../../src/analyse/episodes.ts';
+import { addJournalHistory, newLogHistory } from '../../../../src/analyse/log-history/history.ts';
+import { lineBeforeSilence, repeatingErrors } from '../../../../src/analyse/log-history/repeating-errors.ts';
+import { type WatchedLog, watchedLogsOf } from '../../../../src/analyse/log-history/watched-logs.ts';
 
 const MINUTE = 60;
 const HOUR = 3600;
@@ -28,21 +25,25 @@ const wordOf = (index: number) =>
   String(index).replaceAll(/\d/gu, (digit) => 'ghijklmnop'.charAt(Number(digit)));
 
 /** Counts the lines of a log that reaches back `historyS` seconds, except for the `unread` spans. */
-const tallyOf = (
+const logOf = (
   lines: ReturnType<typeof repeatedLines>,
   historyS = 30 * HOUR,
   unread: readonly Span[] = [],
-): ErrorTally => {
-  const tally = {
-    errorGroups: new Map(),
-    ordinaryGroups: new Map(),
+): WatchedLog => {
+  const history = newLogHistory();
+  addJournalHistory(history, {
+    kind: 'journal-history',
+    log: 'db.service',
+    lines: lines
+      .toSorted((one, other) => one.atMs - other.atMs)
+      .map((line) => ({ unit: 'db.service', priority: 6, from: 'unit', ...line })),
     past: { fromMs: (NOW_S - historyS) * 1000, unread },
-  };
-  for (const line of lines.toSorted((one, other) => one.atMs - other.atMs))
-    countLines(tally, [{ unit: 'db.service', priority: 6, from: 'unit', ...line }]);
-  return tally;
+  });
+  const [log] = watchedLogsOf(history);
+  if (log === undefined) throw new Error('the log is not watched');
+  return log;
 };
-const errorsOf = (...args: Parameters<typeof tallyOf>) => repeatingErrors(tallyOf(...args), NOW_S * 1000);
+const errorsOf = (...args: Parameters<typeof logOf>) => repeatingErrors(logOf(...args), NOW_S * 1000);
 
 test('quotes the first line of a new error, with its rate and its beginning', () => {
   expect(
@@ -141,9 +142,9 @@ test('marks an error as new if it returns after an hour, but not if the log of t
 });
 
 test('detects a flood of distinct errors with bounded memory', () => {
-  const tally = tallyOf(repeatedLines((index) => `${wordOf(index)} failed`, 100, 0, 0.01));
-  expect(repeatingErrors(tally, NOW_S * 1000)).toMatchObject([{ isNew: true, perMinute: 6000 }]);
-  expect([...tally.errorGroups.values()].flatMap(({ bins }) => bins).length).toBeLessThan(200);
+  const log = logOf(repeatedLines((index) => `${wordOf(index)} failed`, 100, 0, 0.01));
+  expect(repeatingErrors(log, NOW_S * 1000)).toMatchObject([{ isNew: true, perMinute: 6000 }]);
+  expect(log.series.flatMap(({ bins }) => bins).length).toBeLessThanOrEqual(400);
 });
 
 const CONNECT_ERROR = 'ERROR the connection to the server of the shop has failed:';
@@ -176,8 +177,8 @@ test('keeps reporting an infrequent error alongside a new error until its next l
   ).toHaveLength(2);
 });
 
-test('reports two alternating new errors even if the tally is full of ended errors', () => {
-  const endedLines = Array.from({ length: 70 }, (_, index) =>
+test('reports two alternating new errors even if the log is full of ended errors', () => {
+  const endedLines = Array.from({ length: 450 }, (_, index) =>
     repeatedLines(`${wordOf(index)} failed`, HOUR + index * 5, HOUR + index * 5 - 4),
   );
   const errors = errorsOf([
@@ -209,30 +210,13 @@ test.each([
   expect(errorsOf(repeatedLines(text, MINUTE))).toEqual([]);
 });
 
-const ROUTINE_LINES = repeatedLines('mail was sent', 10 * MINUTE, MINUTE);
-
-test.each([
-  [true, 'stopped as the errors began', ROUTINE_LINES],
-  [false, 'go on', repeatedLines('mail was sent', 10 * MINUTE)],
-  [false, 'stopped long before', repeatedLines('mail was sent', HOUR, 50 * MINUTE)],
-  [false, 'are rare', repeatedLines('mail was sent', 2 * HOUR, MINUTE, 10 * MINUTE)],
-  [false, 'have a new wording', [...ROUTINE_LINES, ...repeatedLines('delivered a message', MINUTE)]],
-])(
-  'sets hasReplacedUsual to %s on a repeating error if the routine log lines of the unit %s',
-  (hasReplacedUsual, _, routineLines) => {
-    expect(errorsOf([...routineLines, ...repeatedLines(TOO_MANY_CLIENTS, MINUTE)])).toMatchObject([
-      { text: TOO_MANY_CLIENTS, hasReplacedUsual },
-    ]);
-  },
-);
-
 test('repeatingErrors leaves out a new line that is no error, and routine and access log lines', () => {
-  const tally = tallyOf([
+  const log = logOf([
     ...repeatedLines('mail was sent', 30 * HOUR, 0, 30),
     ...repeatedLines('10.0.0.1 - - "GET /new HTTP/1.1" 200 12', MINUTE),
     ...repeatedLines('serving from the fallback', MINUTE),
   ]);
-  expect(repeatingErrors(tally, NOW_S * 1000)).toEqual([]);
+  expect(repeatingErrors(log, NOW_S * 1000)).toEqual([]);
 });
 
 test('an error that was never logged before is reported after three seconds', () => {
@@ -255,5 +239,40 @@ test.each([
     undefined,
   ],
 ])('the last line is quoted only after a steady flow has stopped: the flow %s', (_, lines, text) => {
-  expect(lineBeforeSilence(tallyOf(lines), NOW_S * 1000)?.text).toBe(text);
+  expect(lineBeforeSilence(logOf(lines), NOW_S * 1000)?.text).toBe(text);
+});
+
+test('an old error with ever new endings does not seem new when the history is full', () => {
+  const lines = repeatedLines((index) => `${CONNECT_ERROR} ${wordOf(index)}`, 20 * MINUTE);
+  expect(errorsOf(lines, 20 * MINUTE)).toMatchObject([{ isNew: false, sinceMs: lines[0]?.atMs }]);
+});
+
+test.each([
+  ['ticket for alice@EUROPE', false],
+  ['joined the realm EUROPE', false],
+  ['ticket for alice@ECOMM', false],
+  ['read: ECONNRESET', true],
+  ['getaddrinfo EAI_AGAIN db', true],
+])('takes only the name of a real errno for an error: %s', (text, isError) => {
+  expect(errorsOf(repeatedLines(text, MINUTE))).toHaveLength(Number(isError));
+});
+
+const PREAUTH = 'preauth missing, asking again: alice';
+const tickets = (toS = 0) => repeatedLines('ticket for alice', HOUR, toS, 0.5);
+
+test('a kind that has always been there beside the work of its unit is no error', () => {
+  const log = logOf([...repeatedLines(PREAUTH, HOUR), ...tickets()], HOUR);
+  expect(repeatingErrors(log, NOW_S * 1000)).toEqual([]);
+  expect(log.series.map(({ isError }) => isError)).toEqual([false, false]);
+});
+
+test.each([
+  ['has no work beside it', repeatedLines(PREAUTH, HOUR)],
+  ['has outlasted the work', [...repeatedLines(PREAUTH, HOUR), ...tickets(5 * MINUTE)]],
+  ['has begun later', [...repeatedLines(PREAUTH, 10 * MINUTE), ...tickets()]],
+  ['has the level of an error', [...repeatedLines(`ERROR ${PREAUTH}`, HOUR), ...tickets()]],
+  ['blames a peer', [...repeatedLines('replica: connection refused', HOUR), ...tickets()]],
+  ['says that work has failed, and none succeeds', [...repeatedLines('signing failed', HOUR), ...tickets()]],
+])('a kind remains an error if it %s', (_, lines) => {
+  expect(errorsOf(lines, HOUR)).toHaveLength(1);
 });
