@@ -55,6 +55,7 @@ const toState = (
     roleSeenMs,
     mayBeSteppingDown,
     mayLackVote,
+    isUnlisted,
     upMs,
     unreachable,
     overdue,

@@ -103,8 +103,10 @@ export const quorumSchema = z.object({
   service: z.string(),
   /** Nodes of the inventory that have a vote, as far as is known, whether or not they answer. */
   members: nodes,
-  /** Nodes that report that they have no vote; absent if there are none. */
+  /** Nodes that have no vote, by their own report or that of the group; absent if there are none. */
   nonVoting: nodes.optional(),
+  /** Those of `nonVoting` that the group does not list as voters, for example because they were never added. */
+  unlisted: nodes.optional(),
   /** The number of voters, including silent ones: `members`, or more if they report a larger group. */
   expected: number,
   needed: number,

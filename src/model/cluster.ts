@@ -145,7 +145,7 @@ export type InstanceState = {
   readonly fixedRole?: 'primary' | 'standby';
   /** The member is a replica in a service that has had no primary for longer than a failover takes. */
   readonly lacksPrimary?: true;
-  /** The member's last answer said that it has no vote in its group; kept while it is silent. */
+  /** The member has no vote, by its last answer or by its group's list of members; kept while it is silent. */
   readonly nonVoting?: true;
   /** Time of the poll that first showed this member role and cluster size. */
   readonly roleSinceMs?: number;

@@ -27,7 +27,7 @@ export const isVotelessRole = (role: MemberRole): boolean => role === 'learner' 
 
 type Member = Pick<InstanceState, 'memberRole' | 'nonVoting'>;
 
-/** Whether the member counts towards the majority. Every member does, unless it has reported that it has no vote. */
+/** Whether the member counts towards the majority. Every member does, unless it is reported to have no vote. */
 export const isVoter = ({ nonVoting }: Member): boolean => nonVoting !== true;
 
 /** Whether the member answers and has a vote. A candidate counts, because it votes for itself. */

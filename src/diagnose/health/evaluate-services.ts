@@ -38,6 +38,7 @@ import { evaluateQuorum, newestLeader } from './quorum.ts';
 import { withReplicaStates } from './replication.ts';
 import { evaluateService, type ServiceVerdict } from './rollup.ts';
 import { withSplit } from './split.ts';
+import { withUnlisted } from './unlisted-members.ts';
 import { withCondition } from './with-condition.ts';
 
 /**
@@ -108,6 +109,7 @@ const quorumOf = (
   return evaluateQuorum(service, voters, previousQuorum, nowMs - facts.startedAtMs, {
     hasGrace: hasBootGrace(options),
     hasUnreadNodes: topology.unreadNodes !== undefined,
+    awaitsChecks: topology.isProbingPorts && service.quorum.guess && service.checks.length === 0,
     needsLostQuorum: needsLostQuorum(dependencyOrder, serviceOf),
   });
 };
@@ -147,9 +149,10 @@ const evaluateServiceAndMembers = (
     placed === undefined
       ? withReplicaStates(service, standalone, facts, previous)
       : withPlacement(facts, placed, standalone);
-  const beforeDependencies = withRetired(input, service, placed, withRoles, instances);
-  const voters = beforeDependencies.filter((member) => !isStandby(member));
   const previousState = previous?.services.get(service.name);
+  const remaining = withRetired(input, service, placed, withRoles, instances);
+  const beforeDependencies = withUnlisted(input, service, remaining, previousState?.quorum);
+  const voters = beforeDependencies.filter((member) => !isStandby(member));
   const quorum = quorumOf(input, dependencyOrder, voters, serviceOf);
 
   const withBlockers = servicePlacements.placements.flatMap(

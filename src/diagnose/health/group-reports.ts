@@ -108,7 +108,7 @@ export const clustersAmong = (
 /** The server that a replica copies. `member` is undefined if that server is not known to be a watched member. */
 export type Upstream<T> = { readonly name: string; readonly member: T | undefined };
 
-const nodeAtHost = (observed: Observed, host: string, from: NodeName): NodeName | undefined =>
+export const nodeAtHost = (observed: Observed, host: string, from: NodeName): NodeName | undefined =>
   nodeAtAddress(observed, host, from) ??
   // The replica's own short name in a longer one may be its namesake at another site.
   observed.inventory.nodes.find(({ name }) => name === host || (name !== from && host.startsWith(`${name}.`)))

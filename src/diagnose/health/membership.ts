@@ -19,6 +19,8 @@ export type Membership = Pick<InstanceState, 'memberRole' | 'clusterSize' | 'rol
   readonly mayBeSteppingDown?: true;
   /** Only some members of the group vote, and this one has never said whether it does. */
   readonly mayLackVote?: true;
+  /** The group does not list this member among its voters. See `unlisted-members.ts`. */
+  readonly isUnlisted?: true;
 };
 
 /** The member role in the newest answer, good or bad, of a member that is silent now. */

@@ -41,7 +41,7 @@ export type Member = Pick<
   | 'unit'
   | 'mayBeSteppingDown'
 > &
-  Pick<Membership, 'mayLackVote'> &
+  Pick<Membership, 'mayLackVote' | 'isUnlisted'> &
   Partial<Pick<EvaluatedInstance, 'checks'>>;
 
 /** The votes that a group of `expected` members needs: a majority. */
@@ -54,6 +54,8 @@ export const votesNeeded = (expected: number): number => Math.floor(expected / 2
 const mayVoteUnobserved = (member: Member): boolean =>
   !isVoting(member) &&
   (member.verdict === 'unknown' ||
+    // Checks that discovery has just added have no result yet.
+    (member.verdict === 'ok' && member.checks?.some(({ verdict }) => verdict === 'unknown') === true) ||
     member.checks?.some(({ reason }) => reason?.kind === 'connections-rejected') === true) &&
   !member.unreachable;
 
@@ -94,6 +96,8 @@ type QuorumContext = {
   readonly hasGrace: boolean;
   /** Service discovery could not read all nodes, so there may be more members. */
   readonly hasUnreadNodes: boolean;
+  /** Service discovery is still looking for the check with which the group reports its members. */
+  readonly awaitsChecks?: boolean;
   /** A service that the group needs has lost its quorum, so no new leader can be chosen. */
   readonly needsLostQuorum: boolean;
 };
@@ -121,7 +125,7 @@ const reportedSize = (members: readonly Member[]): number | undefined => {
 /**
  * Computes the group's size. It is never smaller than the number of members in the inventory that may vote: a reported
  * size may count only the members that are up, and a majority of those is not a majority of the group. A member loses
- * its vote only by its own answer. When more members were reported than are in the inventory, that size is kept until
+ * its vote only by its own answer, or by the group's list. When more members were reported than are in the inventory, that size is kept until
  * another one is reported.
  */
 const sizeOf = (
@@ -284,6 +288,8 @@ const statusByVotes = (group: Group): QuorumState['status'] => {
     return 'held';
   const possibleVotes = members.filter(mayVoteUnobserved).length + outside;
   if (confirmedVotes + possibleVotes >= needed) return 'unknown';
+  // The members that work may be the whole group.
+  if (group.awaitsChecks && confirmedVotes > 0) return 'unknown';
   const doubtfulVoters = members.filter((member) => member.mayLackVote && !isVoting(member)).length;
   if (doubtfulVoters > 0 && confirmedVotes + possibleVotes >= votesNeeded(group.expected - doubtfulVoters))
     return 'unknown';
@@ -377,15 +383,19 @@ export const evaluateQuorum = (
   const status = statusWithGrace === 'lost' && isLeaderOutside ? 'unknown' : statusWithGrace;
   const leaderless = isLeaderless(group, status);
   const leader = leaderless ? undefined : newestLeader(votingMembers);
+  const unlisted = nonVoting.flatMap(({ node, isUnlisted }) => (isUnlisted ? node : []));
+  // A group that has yet to add members is still being formed, and each addition may cost its quorum for a moment.
+  const everHeld = (status === 'held' && unlisted.length === 0) || previous?.everHeld === true;
   return {
     service: service.name,
     members: members.map((member) => member.node),
     ...(nonVoting.length === 0 ? {} : { nonVoting: nonVoting.map((member) => member.node) }),
+    ...(unlisted.length === 0 ? {} : { unlisted }),
     expected,
     needed,
     votes: votesAmong(members, needed).length,
     status,
-    ...(status === 'held' || previous?.everHeld === true ? { everHeld: true } : {}),
+    ...(everHeld ? { everHeld } : {}),
     ...(leader === undefined ? {} : { leader: leader.node }),
     ...(unledSinceMs === undefined ? {} : { unledSinceMs }),
     ...(begunAfterMs === undefined ? {} : { begunAfterMs }),

@@ -15,9 +15,11 @@ import type {
 import type { Finding } from '../../model/finding.ts';
 import { causesOf, hasOnlyAnomaly } from '../../model/finding.ts';
 import { serves } from '../../model/health-conditions.ts';
+import type { NodeName } from '../../model/inventory.ts';
 import { isNodeUnreachable, membersOf } from '../../model/lookup.ts';
 import { sortByScores } from '../../model/sort-by-scores.ts';
 import { formatAge, formatClock } from '../../model/text/durations.ts';
+import { listNodes } from '../../model/text/name-lists.ts';
 import { plural } from '../../model/text/phrases.ts';
 import { dependentsOf, isHardDependency, serviceByName, serviceTitle } from '../../model/topology/graph.ts';
 import type { ServiceName } from '../../model/topology.ts';
@@ -53,6 +55,9 @@ const quorumHoldsText = ({ votes, expected, needed }: QuorumState): string =>
     ? `Quorum holds, ${votes} of ${expected}: one more failure loses it.`
     : `Quorum holds, ${votes} of ${expected}, ${needed} needed.`;
 
+const unlistedText = ({ votes, expected }: QuorumState, nodes: readonly NodeName[]): string =>
+  `Quorum holds, ${votes} of ${expected}. The group does not list ${listNodes(nodes)} as a voter.`;
+
 const isFailingPrimary = (member: InstanceState): boolean =>
   member.fixedRole === 'primary' && !serves(member);
 
@@ -63,6 +68,7 @@ const serviceCapacityText = ({ name, quorum }: ServiceState, cluster: ClusterHea
   if (affectedMember !== undefined && members.some((one) => one.verdict !== 'ok' && !isCausedByPeer(one)))
     return `${asSentence(shortText(soleCheckReason(affectedMember.reason)))}.`;
   if (quorum?.status === 'held' && quorum.votes < quorum.expected) return quorumHoldsText(quorum);
+  if (quorum?.status === 'held' && quorum.unlisted) return unlistedText(quorum, quorum.unlisted);
   if (quorum?.status === 'unknown') return 'The state of the other members is not known yet.';
   if (quorum?.status === 'forming')
     return `No quorum yet, ${quorum.votes} of ${quorum.expected}, ${quorum.needed} needed.`;
