@@ -18,7 +18,7 @@ import { ANY_DAYS, listCommand, NOW_COMMAND, RECENT_DAYS } from '../src/observe/
 import { READ_SCRIPT, readCommand } from '../src/observe/files/read-ranges.ts';
 import { FOLLOW_UP_SCRIPT } from '../src/observe/follow-ups/script.ts';
 import { LIST_PROCESSES } from '../src/observe/host/activity.ts';
-import { CLOUD_INIT_COMMAND } from '../src/observe/host/cloud-init.ts';
+import { CLOUD_INIT_COMMAND, USER_DATA_COMMAND } from '../src/observe/host/cloud-init.ts';
 import { ERASED_AT_BOOT_PARTS } from '../src/observe/host/erased-at-boot.ts';
 import { HANG_SURVEY_PARTS, PROGRAM_NAMES_COMMAND } from '../src/observe/host/host-collector.ts';
 import { hostCommand } from '../src/observe/host/host-command.ts';
@@ -126,7 +126,7 @@ const filterPlaceholders = (): Placeholders => {
       ),
       ...JOB_QUEUE_PARTS.links,
     ),
-    cloudInit: allow(CLOUD_INIT_COMMAND),
+    cloudInit: allow(CLOUD_INIT_COMMAND, USER_DATA_COMMAND),
     shutdown: allow(
       ...SHUTDOWN_PARTS.inhibitors,
       ...SHUTDOWN_PARTS.files,

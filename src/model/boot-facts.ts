@@ -35,7 +35,9 @@ export type JobQueue = Shape<typeof jobQueueSchema>;
 export const cloudInitSchema = z.object({
   /** The first line of the warning with which cloud-init has skipped the user data; absent if it has read them. */
   ignoredUserData: z.string().optional(),
-  /** The user data are in no format of cloud-init, and may be meant for another program. */
+  /** The user data are in the format of another program, such as JSON. */
   mayBeIntended: z.literal(true).optional(),
+  /** When cloud-init first ran on this instance, by the node's clock, ms. It repeats its warning at every boot. */
+  setUpMs: z.number().optional(),
 });
 export type CloudInitResult = Shape<typeof cloudInitSchema>;

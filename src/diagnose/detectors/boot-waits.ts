@@ -1,4 +1,4 @@
-/** Detects the jobs of systemd that hold up a boot, and user data that cloud-init has skipped. */
+/** Detects the jobs of systemd that hold up a boot. */
 
 import { unitLabel } from '../../model/actions/action-name.ts';
 import type { OrderedJob } from '../../model/boot-facts.ts';
@@ -111,45 +111,3 @@ export const bootWait: Detector = {
     );
   },
 };
-
-/** One detection for each warning with which cloud-init has skipped user data, on purpose or not. */
-const skippedUserData = ({ facts, nodes }: ClusterHealth, onPurpose: boolean): readonly Detection[] => {
-  const reports = [...facts.cloudInit].flatMap(
-    ([node, { ignoredUserData: warning, mayBeIntended = false }]) =>
-      warning !== undefined && nodes.has(node) && mayBeIntended === onPurpose ? { node, warning } : [],
-  );
-  return groupsOf(reports, ({ warning }) => warning).map((group) => ({
-    subjects: group.map(({ node }) => nodeSubject(node)),
-    subjectLabel: 'cloud-init',
-    why: group[0].warning,
-  }));
-};
-
-export const USER_DATA_DETECTORS: readonly Detector[] = [
-  {
-    kind: 'user-data-ignored',
-    title: 'User data ignored',
-    condition:
-      'cloud-init reports a syntax error in the user data of a node, although its units have succeeded.',
-    detect: (cluster) =>
-      skippedUserData(cluster, false).map((detection) => ({
-        ...detection,
-        priority: 'minor',
-        summary: ({ place }) => `cloud-init has ignored the user data of ${place}.`,
-        advice: 'correct the user data (cloud-init schema --system), and provision the node again',
-      })),
-  },
-  {
-    kind: 'user-data-unknown',
-    title: 'User data in an unknown format',
-    condition:
-      'cloud-init has skipped user data that are in none of its formats. Another program may read them.',
-    role: 'notice',
-    detect: (cluster) =>
-      skippedUserData(cluster, true).map((detection) => ({
-        ...detection,
-        summary: ({ place }) =>
-          `cloud-init has skipped the user data of ${place}, which lack a first line such as #cloud-config.`,
-      })),
-  },
-];

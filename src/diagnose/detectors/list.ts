@@ -3,7 +3,7 @@
 import type { EvidenceGrade, Finding } from '../../model/finding.ts';
 import { AFTER_ACTION_DETECTORS } from './after-actions.ts';
 import { backendServers } from './backends.ts';
-import { bootWait, USER_DATA_DETECTORS } from './boot-waits.ts';
+import { bootWait } from './boot-waits.ts';
 import { certificate } from './certificate.ts';
 import type { Detector, DetectorDescription } from './detector.ts';
 import { DIAGNOSTIC_DETECTORS } from './diagnosed.ts';
@@ -28,6 +28,7 @@ import { failingSsh } from './ssh.ts';
 import { stalledService } from './stalls.ts';
 import { TRAFFIC_DETECTORS } from './traffic.ts';
 import { UNIT_DETECTORS } from './unit-states.ts';
+import { USER_DATA_DETECTORS } from './user-data.ts';
 import { NOTICE_DETECTORS, WARNING_DETECTORS } from './warnings.ts';
 
 /**

@@ -13,6 +13,7 @@ import {
   afterPolls,
   evaluateWorld,
   makeUnit,
+  START_MS,
   withObservations,
   withSnapshot,
   worldWithNodes,
@@ -20,6 +21,7 @@ import {
 } from './world.ts';
 
 const node = 'node01';
+const DAY_MS = 86_400_000;
 const MAIN_UNIT = 'cloud-init-main.service';
 const UNIT_TYPES: Readonly<Record<string, string>> = {
   [MAIN_UNIT]: 'notify',
@@ -97,8 +99,18 @@ it.each(['cloud-final', 'cloud-init-main'])(
 it.each([
   [{ ignoredUserData: 'Failed loading yaml blob' }, 'user-data-ignored', 'degraded'],
   [{ ignoredUserData: 'Unhandled non-multipart', mayBeIntended: true }, 'user-data-unknown', 'ok'],
+  [
+    { ignoredUserData: 'Unhandled non-multipart', setUpMs: START_MS - 3_600_000 },
+    'user-data-ignored',
+    'degraded',
+  ],
+  [
+    { ignoredUserData: 'Failed loading yaml blob', setUpMs: START_MS - 3 * DAY_MS },
+    'user-data-unknown',
+    'ok',
+  ],
 ] as const)(
-  'raises an alarm only for user data that were meant for cloud-init: %j',
+  'raises an alarm only for user data that were meant for cloud-init, on a new node: %j',
   (response, kind, verdict) => {
     const world = withObservations(afterPolls(worldWithNodes(3), 6), [{ kind: 'cloudInit', node, response }]);
     expect(evaluateWorld(world)).toMatchObject({ findings: [{ kind }], headline: { verdict } });
