@@ -13,6 +13,7 @@ import type { CrashSeries, LogLine, NodeUnits, UnitFacts } from '../model/observ
 import {
   awaitsAutoRestart,
   hasFailed,
+  hasSucceeded,
   isIdle,
   isInRestartDelay,
   isUp,
@@ -55,6 +56,10 @@ const afterUptime = (
   return isPaused ? { ...series, isPaused: true } : series;
 };
 
+/** Whether the unit runs for long enough between two crashes, which are `everyMs` apart, to count as working. */
+export const runsLongEnough = ({ restartMs = 0 }: UnitFacts, everyMs: number): boolean =>
+  everyMs >= CRASH_LOOP_MS && everyMs - restartMs >= WORKING_AFTER_MS;
+
 /**
  * A series that began before the first snapshot. systemd's counter shows how many restarts there were, but not when,
  * and it also counts starts that failed before the unit was active. Those are not crashes, and a console that had
@@ -79,7 +84,9 @@ const continuedSeries = (unit: UnitFacts, previous: UnitFacts): CrashSeries | un
   // systemd counts its own restarts only. systemd 252 keeps the count after a manual restart, 257 resets it.
   if (isNewRun && restarts <= previousRestarts) return undefined;
   const isCrash = (isNewRun || isInRestartDelay(unit)) && activeExitMs !== undefined;
-  const end = isInRestartDelay(unit) ? unitEndOf(unit) : series?.end;
+  // systemd resets the result as the next start begins, while the unit may still be reported as waiting for it.
+  const isResultReset = hasSucceeded(unit) && activeExitMs === series?.lastMs;
+  const end = isInRestartDelay(unit) && !isResultReset ? unitEndOf(unit) : series?.end;
   const countedRestarts = isNewRun ? restarts : previousRestarts;
   if (!isCrash || activeExitMs === series?.lastMs)
     return series && { ...series, restarts: countedRestarts, end };
@@ -116,6 +123,22 @@ export const withCrashes = (
 /** Whether the line is systemd's message about a requested stop or an automatic restart of the unit. */
 export const isRestartMessage = ({ from, text }: LogLine): boolean =>
   from === 'systemd' && /^Stopping |: Scheduled restart job/u.test(text);
+
+/**
+ * The unit's lines since it was last started by a boot or on request. Earlier failures belong to no present series. Nor
+ * does the failure of a program that exits with an error when it is asked to stop, as in a shutdown.
+ */
+export const linesSinceFreshStart = (lines: readonly LogLine[]): readonly LogLine[] => {
+  const ownLines = lines.filter(({ from }) => from === 'systemd');
+  const isFirstOfBoot = ({ monotonicMs = Infinity }: LogLine, index: number): boolean =>
+    monotonicMs < (ownLines[index - 1]?.monotonicMs ?? 0);
+  const ofThisBoot = ownLines.slice(Math.max(0, ownLines.findLastIndex(isFirstOfBoot)));
+  const stopIndex = ofThisBoot.findLastIndex(({ text }) => text.startsWith('Stopping '));
+  if (stopIndex < 0) return ofThisBoot;
+  const sinceStop = ofThisBoot.slice(stopIndex);
+  const endIndex = sinceStop.findIndex(({ text }) => /^(?:Stopped|Starting|Started) /u.test(text));
+  return endIndex < 0 ? [] : sinceStop.slice(endIndex);
+};
 
 /**
  * Removes each series that is known only from `NRestarts` if the log shows that the last run was stopped on request,

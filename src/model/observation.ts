@@ -354,6 +354,8 @@ export type UnmetConditions = Shape<typeof conditionsSchema>;
 const restartSeriesSchema = recurrenceSchema.extend({
   /** Another unit that started shortly before each of the last restarts. */
   after: z.string().optional(),
+  /** Of a node's boots, those before which its journal shows no shutdown. Older recordings lack this. */
+  abruptCount: optionalNumber,
 });
 export type RestartSeries = Shape<typeof restartSeriesSchema>;
 
@@ -381,6 +383,8 @@ export const nodeResultsSchema = z.object({
   restarts: z.object({
     bootId: z.string().optional(),
     bootSeenMs: optionalNumber,
+    /** An earlier boot was seen, by the console or in the journal of the last day. */
+    hasRebooted: z.literal(true).optional(),
     series: mapOf(z.string(), restartSeriesSchema),
   }),
   logSamples: z.array(logSampleSchema),

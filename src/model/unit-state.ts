@@ -463,6 +463,13 @@ export const isInRescueMode = ({ systemState }: SystemState): boolean => systemS
 
 export const isSystemStopping = ({ systemState }: SystemState): boolean => systemState === 'stopping';
 
+/**
+ * Whether the unit is marked failed only because it was asked to stop. Many programs exit with an error when a shutdown
+ * stops them.
+ */
+export const failedOnRequest = (unit: UnitFacts, snapshot: SystemState | undefined): boolean =>
+  exitedOnSignal('SIGTERM', unit) || (hasFailed(unit) && isSystemStopping(snapshot ?? {}));
+
 /** Resolves aliases to the real unit names, which are those that the journal uses. */
 export const resolveUnitAliases = (
   snapshot: Pick<NodeUnits, 'units'> | undefined,

@@ -84,7 +84,7 @@ it('ignores one reboot, and reports four reboots as one recurring fault in the c
   await screen.until(HEALTHY);
   expect(alerts()).toEqual([]);
   for (let more = 0; more < 3; more += 1) await reboot();
-  const sentence = 'node02 fails repeatedly: it reboots.';
+  const sentence = 'node02 fails repeatedly: it reboots without a shutdown.';
   await screen.until(sentence);
   expect(alerts()).toEqual([sentence]);
   expect(await run('status')).toMatchObject({ exitCode: 1, stdout: expect.stringContaining(sentence) });
@@ -109,7 +109,7 @@ it('counts reboots as a recurring fault only if the console did not request them
     world.reboot('node02');
     await clock.advance(60_000);
   }
-  await screen.until('node02 fails repeatedly: it reboots.');
+  await screen.until('node02 fails repeatedly: it reboots without a shutdown.');
   expect(JSON.parse((await run('status', '--json')).stdout).causes).toMatchObject([
     { recurrence: { count: 3 } },
   ]);

@@ -6,6 +6,7 @@
  * systemd snapshot.
  */
 
+import { linesSinceFreshStart, runsLongEnough } from '../../facts/crash-series.ts';
 import { localTimeAt } from '../../facts/node-clock.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
@@ -21,6 +22,7 @@ import {
 } from '../../model/fault-series.ts';
 import { type Finding, instanceSubject, nodeSubject, type Subject } from '../../model/finding.ts';
 import { RELAPSE_WINDOW_MS } from '../../model/incident.ts';
+import type { NodeName } from '../../model/inventory.ts';
 import { instancesAmong, logLinesOn, membersOf, unitOn } from '../../model/lookup.ts';
 import type { CrashSeries, LogLine, RestartSeries } from '../../model/observation.ts';
 import { listNames, listNodes } from '../../model/text/name-lists.ts';
@@ -48,9 +50,30 @@ const MAX_MANUAL_RESTARTS = 5;
 const mayBeIntended = ({ count, firstMs = 0, lastMs, after }: RestartSeries): boolean =>
   lastMs - firstMs > ROUTINE_MS || (after === undefined && count <= MAX_MANUAL_RESTARTS);
 
+/** One boot without a shutdown may be a power cut, or a reset by an operator. */
+const ABRUPT_BOOTS_TO_RECUR = 2;
+
+/** A node's boots, if they are a fault. A patch night has a few orderly ones, but a script can loop, too. */
+const bootLoop = (node: NodeName, boots: RestartSeries): FaultSeries | [] => {
+  const { count, firstMs = 0, lastMs, abruptCount } = boots;
+  const isAbrupt = (abruptCount ?? 0) >= ABRUPT_BOOTS_TO_RECUR;
+  if (!isAbrupt && abruptCount !== undefined && count <= MAX_MANUAL_RESTARTS) return [];
+  const why = isAbrupt ? 'it reboots without a shutdown' : 'it reboots';
+  return {
+    count,
+    firstMs,
+    lastMs,
+    kind: 'recurring',
+    nodes: [node],
+    subjects: [nodeSubject(node)],
+    services: [],
+    why,
+  };
+};
+
 /** Adds the times and the result from the journal to a series of crashes that began before the first snapshot. */
 const withJournal = (crashes: CrashSeries, lines: readonly LogLine[]): CrashSeries => {
-  const failures = lines.flatMap(({ from, text, atMs }) => {
+  const failures = linesSinceFreshStart(lines).flatMap(({ from, text, atMs }) => {
     const result = from === 'systemd' ? /Failed with result '([a-z-]{1,20})'/u.exec(text)?.[1] : undefined;
     return result === undefined ? [] : [{ atMs, result }];
   });
@@ -124,9 +147,8 @@ const restartSeries = (cluster: ClusterHealth): readonly FaultSeries[] =>
         key === BOOT_SERIES_KEY ? RELAPSE_WINDOW_MS : 0,
       );
       if (count < EPISODES_TO_RECUR || cluster.atMs - lastMs >= quietMs) return [];
+      if (key === BOOT_SERIES_KEY) return bootLoop(node, recurrence);
       const series = { count, firstMs, lastMs, kind: 'recurring' as const, nodes: [node] };
-      if (key === BOOT_SERIES_KEY)
-        return { ...series, subjects: [nodeSubject(node)], services: [], why: 'it reboots' };
       const service = serviceByUnit(cluster.topology, key);
       const unit = unitOn(cluster, node, key);
       if (!service || !unit || service.job || unit.triggers || mayBeIntended(recurrence)) return [];
@@ -142,16 +164,19 @@ const restartSeries = (cluster: ClusterHealth): readonly FaultSeries[] =>
 /** A check that was under way at a crash may still pass, ms. */
 const LATE_PASS_MS = 2000;
 
-/** Whether the cause's instances have passed a check since the episode before the last. If not, they are simply down. */
+/**
+ * Whether the cause's instances have passed a check since the episode before the last, or have no checks and run for a
+ * while each time. If not, they are simply down.
+ */
 export const worksBetweenEpisodes = ({ subjects, recurrence }: Finding, cluster: ClusterHealth): boolean => {
   const intervalMs = recurrence && episodeIntervalMs(recurrence);
   if (recurrence === undefined || intervalMs === undefined) return false;
   const sinceMs = recurrence.lastMs - intervalMs + LATE_PASS_MS;
-  return instancesAmong(cluster, subjects).some(
-    ({ unit, checks }) =>
-      !(unit && isDownForGood(unit)) &&
-      checks.some(({ id }) => (cluster.facts.checks.get(id)?.lastOk?.atMs ?? 0) > sinceMs),
-  );
+  return instancesAmong(cluster, subjects).some(({ unit, checks }) => {
+    if (unit && isDownForGood(unit)) return false;
+    if (unit && checks.length === 0) return runsLongEnough(unit, intervalMs);
+    return checks.some(({ id }) => (cluster.facts.checks.get(id)?.lastOk?.atMs ?? 0) > sinceMs);
+  });
 };
 
 export const recurringSentence = ({ where, why }: Pick<Finding, 'where' | 'why'>): string =>

@@ -15,7 +15,7 @@ import { answersAllChecks, instancesAmong, subjectUnit } from '../../model/looku
 import type { UnitFacts } from '../../model/observation.ts';
 import {
   awaitsActivation,
-  exitedOnSignal,
+  failedOnRequest,
   isFailing,
   isIdle,
   isInactive,
@@ -165,13 +165,13 @@ export const UNIT_DETECTORS: readonly Detector[] = [
     title: 'Unit failed',
     condition: 'systemd reports that a unit has failed or keeps crashing.',
     hasUnitsDown: true,
-    matches: (instance) => {
+    matches: (instance, { facts }) => {
       const unit = downUnit(instance);
-      const { reason } = instance;
+      const { node, reason } = instance;
       // A timer's job that runs again counts as failed until it succeeds.
       const innerReason = reason?.kind === 'units' ? reason.first.because : reason;
       // SIGTERM is a request to stop, so the detector `stopped` reports that exit.
-      if (unit === undefined || exitedOnSignal('SIGTERM', unit)) return false;
+      if (unit === undefined || failedOnRequest(unit, facts.units.get(node))) return false;
       if (!isFailing(unit) && innerReason?.kind !== 'failed') return false;
       return wasKilled(unit) ? { variant: 'killed' } : true;
     },
@@ -202,7 +202,8 @@ export const UNIT_DETECTORS: readonly Detector[] = [
       const { node, unit, reason } = instance;
       if (unit === undefined) return false;
       const isMissed = awaitsActivation(unit) && reason?.kind === 'stopped';
-      const isStopped = downUnit(instance) && (isIdle(unit) || isMissed || exitedOnSignal('SIGTERM', unit));
+      const isStopped =
+        downUnit(instance) && (isIdle(unit) || isMissed || failedOnRequest(unit, facts.units.get(node)));
       if (reason?.kind !== 'stopping' && !isStopped) return false;
       // `dropped`: nobody stopped the unit. It exited by itself, or was not started because a requirement failed.
       const obstacle = isInactive(unit) ? obstacleOn(facts, node, unit.unit)?.why : undefined;

@@ -16,7 +16,7 @@ import type { Service, UnitName } from '../../model/topology.ts';
 import {
   awaitsActivation,
   elapsedOnNode,
-  exitedOnSignal,
+  failedOnRequest,
   hasFailed,
   hasNeverBeenReady,
   isBootOver,
@@ -265,7 +265,7 @@ export const evaluateUnit = (
     case 'between-tries':
       return evaluateActivating(service, unit, snapshot, nowMs);
     case 'failed':
-      if (exitedOnSignal('SIGTERM', unit)) return plainVerdict('down', { kind: 'stopped', how: 'stopped' });
+      if (failedOnRequest(unit, snapshot)) return plainVerdict('down', { kind: 'stopped', how: 'stopped' });
       return downMaybeByDependency(failureOf(unit, snapshot, nowMs));
     case 'stopping':
       return downMaybeByDependency(stoppingReason(unit, snapshot, nowMs));

@@ -5,9 +5,10 @@
 
 import { templateOf } from '../../logs/new-lines.ts';
 import type { Cluster, Headline } from '../../model/cluster.ts';
-import { type Finding, hasOnlyAnomaly } from '../../model/finding.ts';
+import { causesOf, type Finding, hasOnlyAnomaly } from '../../model/finding.ts';
 import { instancesAmong } from '../../model/lookup.ts';
 import { detectorOf } from '../detectors/list.ts';
+import { recurringSentence } from '../detectors/recurring.ts';
 import { isWorse } from '../health/rollup.ts';
 import { isDefinite, STRENGTH, strengthOf, strongestCause } from '../link/strength.ts';
 import { isSideIssue } from '../rank.ts';
@@ -151,6 +152,29 @@ const continuesRecovery = (shown: Cluster, next: Cluster): boolean =>
   shown.incident?.beganMs === next.incident?.beganMs &&
   [shown, next].every(({ findings: [first] }) => first && detectorOf(first).isRecovery);
 
+/** The restart loop that is the only cause of the first finding, as long as systemd keeps it going. */
+const restartLoopOf = (cluster: Cluster): Finding | undefined => {
+  const [first] = cluster.findings;
+  const [cause, ...otherCauses] = first && first.priority !== 'split-brain' ? causesOf(first) : [];
+  if (cause?.recurrence === undefined || otherCauses.length > 0) return undefined;
+  const instances = instancesAmong(cluster, cause.subjects);
+  return instances.length > 0 && instances.every(({ unit }) => unit?.crashes !== undefined)
+    ? cause
+    : undefined;
+};
+
+/**
+ * A restart loop keeps its sentence, however each run ends. That a unit fails repeatedly is true while it is down, starts
+ * and works. Any other sentence lasts as long as its finding.
+ */
+const continuesLoop = (shown: Cluster, next: Cluster): boolean => {
+  const [shownLoop, loop] = [shown, next].map(restartLoopOf);
+  if (shownLoop === undefined || shownLoop.id !== loop?.id || shownLoop.where !== loop.where) return false;
+  if (repairPhaseOf(shown) !== repairPhaseOf(next)) return false;
+  if (shown.headline.sentence === recurringSentence(shownLoop)) return true;
+  return shown.findings[0]?.id === next.findings[0]?.id && shownLoop.obstacle === loop.obstacle;
+};
+
 /** Whether the state of the repair has changed. A recovery may break off for a moment, unless a unit has gone down. */
 const hasRepairNews = (shown: Cluster, next: Cluster): boolean => {
   if (repairPhaseOf(next) === repairPhaseOf(shown)) return false;
@@ -201,7 +225,7 @@ export const steadyHeadline = (before: SteadyHeadline, previous: Cluster, next: 
   // The state of a healthy cluster must not change with the time, so that it need not be rendered.
   if (headline.verdict === 'ok' && !hasOnlyAnomaly(findings))
     return { sentenceSource: undefined, headlineTimes: undefined };
-  if (times !== undefined && continuesRecovery(shown, next))
+  if (times !== undefined && (continuesRecovery(shown, next) || continuesLoop(shown, next)))
     return { sentenceSource: hasSameWording(shown, next) ? undefined : shown, headlineTimes: times };
   if (times === undefined || isUrgentChange(shown, next, times))
     return { sentenceSource: undefined, headlineTimes: { beganMs: atMs, wordedMs: atMs } };

@@ -11,6 +11,7 @@ import type { FaultSeries } from '../../model/fault-series.ts';
 import { AFTER_BOOT_GRACE_MS, hasSeriesEnded } from '../../model/fault-series.ts';
 import type { Finding } from '../../model/finding.ts';
 import { causeId } from '../../model/finding.ts';
+import type { NodeName } from '../../model/inventory.ts';
 import { membersOf } from '../../model/lookup.ts';
 import { allHardDependencies, dependenciesOf } from '../../model/topology/graph.ts';
 import { detectorOf } from '../detectors/list.ts';
@@ -33,10 +34,13 @@ const wasRestartedSince = ({ services, nodes, lastMs }: FaultSeries, cluster: Cl
     ...allHardDependencies(topology, name),
     ...dependenciesOf(topology, name).map(({ service }) => service),
   ]);
+  // The monotonic clock of a container is that of its host, so it does not begin at the boot.
+  const isOfBoot = (node: NodeName): boolean =>
+    (nodeTimeAt(facts.clocks.get(node) ?? [], lastMs) ?? Infinity) <
+    Math.max(AFTER_BOOT_GRACE_MS, facts.units.get(node)?.bootStartedMs ?? 0);
   return (
-    nodes.some(
-      (node) => (nodeTimeAt(facts.clocks.get(node) ?? [], lastMs) ?? Infinity) < AFTER_BOOT_GRACE_MS,
-    ) || relatedServices.some((name) => (lastStarts(cluster).get(name) ?? 0) > lastMs - AFTER_START_MS)
+    nodes.some(isOfBoot) ||
+    relatedServices.some((name) => (lastStarts(cluster).get(name) ?? 0) > lastMs - AFTER_START_MS)
   );
 };
 

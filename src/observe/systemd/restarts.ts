@@ -4,7 +4,8 @@
  *
  * A start in the journal counts as a restart unless it is the unit's first after a boot or a crash, comes shortly after
  * the boot, or falls within a console's action on that unit. Only the latest series of restarts is reported. From
- * `EPISODES_TO_RECUR` restarts on, the collector also looks for the service that causes them.
+ * `EPISODES_TO_RECUR` restarts on, the collector also looks for the service that causes them. A boot ends the series of
+ * every unit, and is abrupt if the journal shows the boot before it, but no shutdown.
  */
 
 import { AFTER_BOOT_GRACE_MS, BOOT_SERIES_KEY, EPISODES_TO_RECUR } from '../../model/fault-series.ts';
@@ -24,6 +25,15 @@ import { BOOT_MATCHES, JOURNALD } from './unit-history.ts';
 const START_MESSAGES = [
   'MESSAGE_ID=39f53479d3a045ac8e11786248231fbf',
   'MESSAGE_ID=5eb03494b6584870a536b337290809b3',
+];
+/**
+ * A shutdown stops the first target, unless the boot has not got that far, and then reaches the second. The second
+ * message is lost where the journal has a file system of its own.
+ */
+const SHUTDOWN_TARGETS = ['basic.target', 'shutdown.target'];
+const SHUTDOWN_MATCHES = [
+  ...['_PID=1', 'UNIT=basic.target', 'JOB_TYPE=stop', '+'],
+  ...['_PID=1', 'UNIT=shutdown.target', 'JOB_TYPE=start'],
 ];
 const QUERY = { fields: JOURNAL_FIELDS, withinMs: 86_400_000, lines: 1000, sudo: false, isShared: true };
 /** The start jobs of all units. */
@@ -47,15 +57,21 @@ const recurrenceOf = (times: readonly number[]): Recurrence => ({
   lastMs: times.at(-1) ?? 0,
 });
 
-/** When each unit was restarted, and when the node booted: oldest first, by our clock, ms. */
+type Boot = { readonly atMs: number; readonly isAbrupt: boolean };
+
+/** When each unit was restarted in this boot, and when the node booted: oldest first, by our clock, ms. */
 const readRestarts = async (
   shell: NodeShell,
   units: readonly UnitName[],
   { atMs, monotonicMs }: NodeUnits,
 ) => {
-  const matches = ['_PID=1', ...START_MESSAGES, ...units.map((unit) => `UNIT=${unit}`), '+', ...BOOT_MATCHES];
+  const startMatches = ['_PID=1', ...START_MESSAGES, ...units.map((unit) => `UNIT=${unit}`)];
+  const matches = [...startMatches, '+', ...BOOT_MATCHES, '+', ...SHUTDOWN_MATCHES];
   const records = (units.length > 0 && (await queryJournal(shell, { ...QUERY, matches }))) || [];
-  const entries = entriesOf(records, new Set([...units, JOURNALD]));
+  const entries = entriesOf(records, new Set([...units, JOURNALD, ...SHUTDOWN_TARGETS]));
+  const bootsWithShutdown = new Set(
+    entries.flatMap(({ line, boot }) => (SHUTDOWN_TARGETS.includes(line.unit) ? boot : [])),
+  );
   // The node's wall clock may be wrong. The newest entry is of this boot, and has the monotonic time, too.
   const { atUs = 0, monotonicUs: newestMonotonicUs = 0, boot: thisBoot } = entries[0] ?? {};
   // A snapshot of a busy node or a container has no uptime. Then the wall clock counts, unless it is in the future.
@@ -63,7 +79,7 @@ const readRestarts = async (
     monotonicMs === undefined ? Math.min(atMs, atUs / 1000) : atMs - monotonicMs + newestMonotonicUs / 1000;
   const nodeClockAheadMs = atUs / 1000 - newestConsoleMs;
   const times = new Map(units.map((key): [string, number[]] => [key, []]));
-  const bootTimes: number[] = [];
+  const boots: Boot[] = [];
   /** The units whose next start is automatic, after a boot or a crash, and so does not count as a restart. */
   let automaticStarts = new Set<string>();
   for (const [index, { line, boot, monotonicUs = 0 }] of [...entries.entries()].toReversed()) {
@@ -74,21 +90,23 @@ const readRestarts = async (
         : line.atMs - nodeClockAheadMs,
     );
     const isDuringBoot = monotonicUs / 1000 < AFTER_BOOT_GRACE_MS;
-    const isFirstOfBoot = boot !== entries[index + 1]?.boot;
+    const previousBoot = entries[index + 1]?.boot;
+    const isFirstOfBoot = boot !== previousBoot;
     // The query may begin in the middle of a boot. Only journald's start or a short uptime proves the boot itself.
     if (isFirstOfBoot && (line.unit === JOURNALD || isDuringBoot)) {
-      bootTimes.push(consoleTimeMs);
+      const isAbrupt = previousBoot !== undefined && !bootsWithShutdown.has(previousBoot);
+      boots.push({ atMs: consoleTimeMs, isAbrupt });
       automaticStarts = new Set(units);
     }
     if (line.text.startsWith('Started ')) {
       const wasAutomatic = automaticStarts.delete(line.unit);
-      if (!wasAutomatic && !isDuringBoot) times.get(line.unit)?.push(consoleTimeMs);
+      if (!wasAutomatic && !isDuringBoot && boot === thisBoot) times.get(line.unit)?.push(consoleTimeMs);
     } else {
       // systemd has scheduled a restart after a crash.
       automaticStarts.add(line.unit);
     }
   }
-  return { times, bootTimes, nodeClockAheadMs };
+  return { times, boots, hasEarlierBoot: entries.some(({ boot }) => boot !== thisBoot), nodeClockAheadMs };
 };
 
 /**
@@ -124,10 +142,15 @@ const isRequestedBoot = (actions: readonly ConsoleAction[], ms: number, previous
   );
 
 /** Adds a boot to the series, or begins a new series with it. */
-const withBoot = (boots: Recurrence | undefined, atMs: number): Recurrence =>
+const withBoot = (boots: RestartSeries | undefined, { atMs, isAbrupt }: Boot): RestartSeries =>
   boots === undefined || atMs - boots.lastMs > MAX_BOOT_GAP_MS
-    ? recurrenceOf([atMs])
-    : { ...boots, count: boots.count + 1, lastMs: atMs };
+    ? { ...recurrenceOf([atMs]), abruptCount: Number(isAbrupt) }
+    : {
+        ...boots,
+        count: boots.count + 1,
+        lastMs: atMs,
+        abruptCount: (boots.abruptCount ?? 0) + Number(isAbrupt),
+      };
 
 /**
  * Counts the boots that no console has requested. The journal may be unreadable or volatile, so it only supplies those
@@ -136,23 +159,24 @@ const withBoot = (boots: Recurrence | undefined, atMs: number): Recurrence =>
  */
 const countBoots = async (
   { atMs, bootId }: NodeUnits,
-  previous: { readonly bootId?: string; readonly bootSeenMs?: number; readonly boots?: Recurrence },
-  journalBootTimes: readonly number[],
+  previous: { readonly bootId?: string; readonly bootSeenMs?: number; readonly boots?: RestartSeries },
+  journalBoots: readonly Boot[],
   actionsSince: (ms: number) => Promise<readonly ConsoleAction[]>,
 ) => {
   const { boots, bootSeenMs = atMs } = previous;
   const hasRebooted = previous.bootSeenMs !== undefined && previous.bootId !== bootId;
   if (hasRebooted) {
     const isRequested = isRequestedBoot(await actionsSince(atMs - MAX_BOOT_GAP_MS), atMs, bootSeenMs);
-    return { bootSeenMs: atMs, boots: isRequested ? boots : withBoot(boots, atMs) };
+    const isAbrupt = journalBoots.at(-1)?.isAbrupt === true;
+    return { bootSeenMs: atMs, boots: isRequested ? boots : withBoot(boots, { atMs, isAbrupt }) };
   }
-  const [firstMs] = journalBootTimes;
+  const firstMs = journalBoots[0]?.atMs;
   if (boots !== undefined || firstMs === undefined) return { bootSeenMs, boots };
   const actions = await actionsSince(firstMs - MAX_BOOT_GAP_MS);
-  const unrequestedTimes = journalBootTimes.filter(
-    (ms, index) => !isRequestedBoot(actions, ms, journalBootTimes[index - 1]),
+  const unrequestedBoots = journalBoots.filter(
+    (boot, index) => !isRequestedBoot(actions, boot.atMs, journalBoots[index - 1]?.atMs),
   );
-  return { bootSeenMs, boots: unrequestedTimes.reduce<Recurrence | undefined>(withBoot, undefined) };
+  return { bootSeenMs, boots: unrequestedBoots.reduce<RestartSeries | undefined>(withBoot, undefined) };
 };
 
 export const restartsCollector = defineCollector({
@@ -175,7 +199,12 @@ export const restartsCollector = defineCollector({
       ({ container, activeEnterMs = -Infinity }) =>
         !container && uptimeMs - activeEnterMs < RELAPSE_WINDOW_MS,
     );
-    const { times, bootTimes, nodeClockAheadMs } = await readRestarts(
+    const {
+      times,
+      boots: journalBoots,
+      hasEarlierBoot,
+      nodeClockAheadMs,
+    } = await readRestarts(
       shell,
       recentlyStarted.map(({ id, unit }) => id ?? unit),
       snapshot,
@@ -203,8 +232,10 @@ export const restartsCollector = defineCollector({
 
     const previousFacts = cluster?.facts.restarts.get(node.name);
     const previous = { ...previousFacts, boots: previousFacts?.series.get(BOOT_SERIES_KEY) };
-    const { boots, bootSeenMs } = await countBoots(snapshot, previous, bootTimes, actionsSince);
+    const { boots, bootSeenMs } = await countBoots(snapshot, previous, journalBoots, actionsSince);
     if (boots !== undefined) series.set(BOOT_SERIES_KEY, boots);
-    return { bootId, bootSeenMs, series };
+    const hasRebooted =
+      hasEarlierBoot || previous.hasRebooted === true || (previous.bootId ?? bootId) !== bootId;
+    return { bootId, bootSeenMs, series, ...(hasRebooted && { hasRebooted }) };
   },
 });

@@ -3,6 +3,7 @@
  * seconds.
  */
 import { describe, expect, test } from 'vitest';
+import { linesSinceFreshStart } from '../../../src/facts/crash-series.ts';
 import { applyObservations } from '../../../src/facts/fold-facts.ts';
 import type { ClusterFacts } from '../../../src/model/cluster.ts';
 import type { CrashSeries, Observation, UnitFacts } from '../../../src/model/observation.ts';
@@ -56,7 +57,47 @@ const crashesAfter = (...states: readonly TimedState[]): CrashSeries | undefined
     ),
   );
 
+describe('the failures in the log that belong to the present series', () => {
+  const FAILURE = "notes.service: Failed with result 'exit-code'.";
+  const failureTimesIn = (...lines: readonly (readonly [monotonicMs: number, text: string])[]) =>
+    linesSinceFreshStart(
+      lines.map(([monotonicMs, text]) => ({
+        unit: NAME,
+        atMs: 0,
+        priority: 6,
+        from: 'systemd',
+        monotonicMs,
+        text,
+      })),
+    ).flatMap(({ text, monotonicMs }) => (text === FAILURE ? monotonicMs : []));
+
+  test('an error at a requested stop is no crash', () => {
+    const stop = [
+      [742_737, 'Stopping notes.service...'],
+      [742_772, FAILURE],
+      [742_773, 'Stopped notes.service.'],
+    ] as const;
+    expect(failureTimesIn(...stop, [744_800, 'Started notes.service.'], [750_000, FAILURE])).toEqual([
+      750_000,
+    ]);
+    expect(failureTimesIn(...stop.slice(0, 2))).toEqual([]);
+  });
+
+  test('the crashes of an earlier boot are left out', () => {
+    expect(failureTimesIn([90_000, FAILURE], [5000, 'Started notes.service.'], [70_000, FAILURE])).toEqual([
+      70_000,
+    ]);
+  });
+});
+
 describe('the crashes of a unit', () => {
+  test('the exit code of a crash is kept when systemd 257 resets it just before the next start', () => {
+    const queued = { ...FIRST_CRASH[1]?.[1], sub: 'auto-restart-queued', result: 'success', restarts: 1 };
+    expect(crashesAfter(...FIRST_CRASH.slice(0, 2), [49_600, queued])?.end).toMatchObject({
+      result: 'exit-code',
+    });
+  });
+
   test('repeated crashes of a unit are recorded with their count, first and last times, and last exit code', () => {
     expect(crashesAfter(...FIRST_CRASH)).toMatchObject({ count: 1 });
     expect(crashesAfter(...FIRST_CRASH, ...SECOND_CRASH)).toMatchObject({

@@ -1,6 +1,8 @@
-/** Tests how the restarts in a node's journal are dated by this host's clock. */
+/** Tests how the restarts in a node's journal are dated by this host's clock, and how its boots are counted. */
 
+import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
+import { BOOT_SERIES_KEY } from '../../../../src/model/fault-series.ts';
 import { restartsCollector } from '../../../../src/observe/systemd/restarts.ts';
 import { collectorOn } from '../../../helpers/collector.ts';
 import { makeUnit } from '../../diagnose/world.ts';
@@ -42,4 +44,27 @@ it('dates no restart in the future if the node clock is ahead', async () => {
 
 it('keeps the true times of restarts from before the clock was set back', async () => {
   expect(await collectRestarts([startEntry(5000, 0), startEntry(25_000, HOUR)], UPTIME_MS)).toEqual(EXPECTED);
+});
+
+/** systemd 257, newest first: a first boot, two orderly reboots, and then two losses of power. */
+const BOOT_ENTRIES = readFileSync(
+  new URL('../../../fixtures/systemd/boots-257.jsonl', import.meta.url),
+  'utf8',
+)
+  .trim()
+  .split('\n');
+
+it.each([
+  [1, { count: 1, abruptCount: 0 }, undefined],
+  [3, { count: 3, abruptCount: 0 }, true],
+  [5, { count: 5, abruptCount: 2 }, true],
+])('counts the abrupt ones among the first %i boots', async (bootCount, boots, hasRebooted) => {
+  const entriesByBoot = [...Map.groupBy(BOOT_ENTRIES, (line) => JSON.parse(line)._BOOT_ID).values()];
+  const stdout = `${entriesByBoot.slice(-bootCount).flat().join('\n')}\n`;
+  const run = async () => ({ ok: true, exitCode: 0, stdout, stderr: '' });
+  const read = collectorOn(restartsCollector, { run, runLine: run, state: () => ({ state: 'up' }) });
+  const units = [makeUnit('idle', { activeEnterMs: UPTIME_MS, stateChangeMs: UPTIME_MS })];
+  const result = await read({ snapshot: { atMs: NOW, units } });
+  expect(result?.series.get(BOOT_SERIES_KEY)).toMatchObject(boots);
+  expect(result?.hasRebooted).toBe(hasRebooted);
 });
