@@ -11,6 +11,7 @@ import { instanceAt, isNodeUnreachable } from '../../model/lookup.ts';
 import { listNodes } from '../../model/text/name-lists.ts';
 import { asSentence } from '../impact/user-impact.ts';
 import { reasonText } from '../reasons/text.ts';
+import { isInFirstBoot } from '../signals/boot-requests.ts';
 import type { EntryPointState } from '../signals/entry-points.ts';
 import {
   doRequestsWork,
@@ -28,12 +29,11 @@ const describeRequest = (entryPoint: EntryPointState, cluster: ClusterHealth): D
   const { title, state, reason, changed: changeInterval, hasWorked, isMinor } = entryPoint;
   const baseDetection = { subjects: [], where: title, reason, summary: entryPointText(entryPoint) };
   // A request that has never worked is no outage while the cluster boots.
-  const isBooting =
-    !hasWorked &&
+  const isStarting =
     hasServiceWithVerdict(cluster, 'starting') &&
     !hasServiceWithVerdict(cluster, 'down') &&
     !hasServiceWithVerdict(cluster, 'degraded');
-  if (state === 'works' || isBooting) return [];
+  if (state === 'works' || (!hasWorked && (isStarting || isInFirstBoot(cluster)))) return [];
   if (state === 'unknown') return { ...baseDetection, verdict: 'unknown', priority: 'unconfirmed' };
   return {
     ...baseDetection,

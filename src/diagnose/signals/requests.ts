@@ -17,6 +17,7 @@ import { allDependencies, serviceByName, serviceTitle } from '../../model/topolo
 import { serviceAt } from '../../model/topology/shared-unit-names.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import type { RequestFailure, UnitTraffic } from '../../model/traffic.ts';
+import { belongsToFirstBoot } from './boot-requests.ts';
 
 /** A service counts as down if at least this share (0 to 1) of its requests fails. */
 export const OUTAGE_SHARE = 0.25;
@@ -30,13 +31,15 @@ const MAX_NAMED_PATHS = 2;
 
 type InstanceTraffic = UnitTraffic & { readonly instance: InstanceState };
 
-/** The traffic of each instance that logs requests, on the nodes that can be read. */
+/** The traffic of each instance that logs requests, on the nodes that can be read, without the failures of a first boot. */
 export const instanceTraffic = oncePerCluster((cluster): readonly InstanceTraffic[] =>
   [...cluster.nodes.keys()].flatMap((node) =>
     ((isSshUp(cluster, node) && cluster.facts.traffic.get(node)) || []).flatMap((traffic) => {
       const service = serviceAt(cluster, node, traffic.unit)?.name ?? '';
       const instance = instanceAt(cluster, { service, node });
-      return instance ? { ...traffic, instance } : [];
+      if (instance === undefined) return [];
+      const failures = traffic.failures.filter((failure) => !belongsToFirstBoot(failure, instance, cluster));
+      return { ...traffic, failures, instance };
     }),
   ),
 );
