@@ -31,6 +31,7 @@ import {
   isRetryWaitingForUnits,
   isRunning,
   isStartDone,
+  isSystemStopping,
   isTriggeredOneshot,
   isUnloaded,
   isUp,
@@ -227,7 +228,8 @@ const evaluateIdle = (service: Service, unit: UnitFacts, snapshot: NodeUnits): I
       stoppedWith: { after: inactiveReason.after },
     };
   }
-  if (unit.inactiveEnterMs || unit.container?.finishedMs || isUnloaded(unit))
+  // In a shutdown, systemd forgets the times of the units that it has stopped.
+  if (unit.inactiveEnterMs || unit.container?.finishedMs || isUnloaded(unit) || isSystemStopping(snapshot))
     return downMaybeByDependency({ kind: 'stopped', how: 'stopped', end: unitEndOf(unit) });
   const how = hasBooted && wasStartJobDropped(unit) ? 'dropped' : 'not-since-boot';
   return downMaybeByDependency({ kind: 'stopped', how });

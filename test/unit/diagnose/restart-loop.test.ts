@@ -79,6 +79,13 @@ it('calls a unit stopped that exits with an error during a shutdown', () => {
   expect([kindsIn('stopping'), kindsIn('degraded')]).toEqual([['stopped'], ['failed']]);
 });
 
+it('does not take a unit that a shutdown has stopped for one that the boot has left out', () => {
+  const units = [makeUnit('worker', { active: 'inactive', sub: 'dead', unitFile: 'enabled' })];
+  const snapshot = { atMs: emptyWorld.nowMs, monotonicMs: NODE_CLOCK_MS, systemState: 'stopping', units };
+  const { causes } = evaluateWorld(withObservations(emptyWorld, [{ kind: 'units', node, snapshot }]));
+  expect(causes).toMatchObject([{ reason: { how: 'stopped' } }]);
+});
+
 it.each([
   [4, 0, []],
   [4, 1, []],
