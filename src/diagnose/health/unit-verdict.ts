@@ -16,7 +16,7 @@ import type { Service, UnitName } from '../../model/topology.ts';
 import {
   awaitsActivation,
   elapsedOnNode,
-  exitedOnSignal,
+  failedOnRequest,
   hasFailed,
   hasNeverBeenReady,
   isBootOver,
@@ -31,6 +31,7 @@ import {
   isRetryWaitingForUnits,
   isRunning,
   isStartDone,
+  isSystemStopping,
   isTriggeredOneshot,
   isUnloaded,
   isUp,
@@ -227,7 +228,8 @@ const evaluateIdle = (service: Service, unit: UnitFacts, snapshot: NodeUnits): I
       stoppedWith: { after: inactiveReason.after },
     };
   }
-  if (unit.inactiveEnterMs || unit.container?.finishedMs || isUnloaded(unit))
+  // In a shutdown, systemd forgets the times of the units that it has stopped.
+  if (unit.inactiveEnterMs || unit.container?.finishedMs || isUnloaded(unit) || isSystemStopping(snapshot))
     return downMaybeByDependency({ kind: 'stopped', how: 'stopped', end: unitEndOf(unit) });
   const how = hasBooted && wasStartJobDropped(unit) ? 'dropped' : 'not-since-boot';
   return downMaybeByDependency({ kind: 'stopped', how });
@@ -265,7 +267,7 @@ export const evaluateUnit = (
     case 'between-tries':
       return evaluateActivating(service, unit, snapshot, nowMs);
     case 'failed':
-      if (exitedOnSignal('SIGTERM', unit)) return plainVerdict('down', { kind: 'stopped', how: 'stopped' });
+      if (failedOnRequest(unit, snapshot)) return plainVerdict('down', { kind: 'stopped', how: 'stopped' });
       return downMaybeByDependency(failureOf(unit, snapshot, nowMs));
     case 'stopping':
       return downMaybeByDependency(stoppingReason(unit, snapshot, nowMs));

@@ -15,9 +15,11 @@ import type {
 import type { Finding } from '../../model/finding.ts';
 import { causesOf, hasOnlyAnomaly } from '../../model/finding.ts';
 import { serves } from '../../model/health-conditions.ts';
+import type { NodeName } from '../../model/inventory.ts';
 import { isNodeUnreachable, membersOf } from '../../model/lookup.ts';
 import { sortByScores } from '../../model/sort-by-scores.ts';
 import { formatAge, formatClock } from '../../model/text/durations.ts';
+import { listNodes } from '../../model/text/name-lists.ts';
 import { plural } from '../../model/text/phrases.ts';
 import { dependentsOf, isHardDependency, serviceByName, serviceTitle } from '../../model/topology/graph.ts';
 import type { ServiceName } from '../../model/topology.ts';
@@ -72,6 +74,9 @@ const writesText = (service: ServiceState | undefined, cluster: ClusterHealth): 
     : undefined;
 };
 
+const unlistedText = ({ votes, expected }: QuorumState, nodes: readonly NodeName[]): string =>
+  `Quorum holds, ${votes} of ${expected}. The group does not list ${listNodes(nodes)} as a voter.`;
+
 /** Says how one service still works: its quorum holds, other instances work, or it still answers. */
 const serviceCapacityText = (service: ServiceState, cluster: ClusterHealth): string => {
   const { name, quorum } = service;
@@ -82,6 +87,7 @@ const serviceCapacityText = (service: ServiceState, cluster: ClusterHealth): str
   const writes = writesText(service, cluster);
   if (writes !== undefined) return writes;
   if (quorum?.status === 'held' && quorum.votes < quorum.expected) return quorumHoldsText(quorum);
+  if (quorum?.status === 'held' && quorum.unlisted) return unlistedText(quorum, quorum.unlisted);
   if (quorum?.status === 'unknown') return 'The state of the other members is not known yet.';
   if (quorum?.status === 'forming')
     return `No quorum yet, ${quorum.votes} of ${quorum.expected}, ${quorum.needed} needed.`;
