@@ -152,6 +152,16 @@ const healthConditions = (cluster: Cluster, { nodes, only }: WaitGoal): readonly
     return [{ ...base, state: 'reachable', message: '' }, ...instances];
   });
 
+/** A boot has failed if cloud-init has ignored the user data, although all its units succeed. */
+const userDataConditions = ({ causes }: Cluster): readonly Condition[] =>
+  causes
+    .flatMap(({ kind, verdict, summary }) =>
+      kind === 'user-data-ignored'
+        ? { type: 'cluster', name: 'cluster', state: verdict, message: summary, isMet: false }
+        : [],
+    )
+    .slice(0, 1);
+
 /** A service may also run on a node of which nothing is known. */
 const unreadConditions = (cluster: Cluster): readonly Condition[] =>
   undiscoveredNodes(cluster).map((node) => ({
@@ -205,6 +215,7 @@ export const conditionsOf = (cluster: Cluster, goal: WaitGoal): readonly Conditi
   } as const;
   return [
     ...(source === 'boot' ? bootConditions(cluster, goal) : healthConditions(cluster, goal)),
+    ...(isWholeBoot(goal) ? userDataConditions(cluster) : []),
     ...(needsQuorum && only ? unreadConditions(cluster) : []),
     ...(needsQuorum ? services.flatMap((service) => quorumConditions(cluster, service)) : []),
     ...(source === 'health' && !only ? [{ ...clusterCondition, isMet: verdict === 'ok' }] : []),

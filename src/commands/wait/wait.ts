@@ -13,7 +13,7 @@ import { loadOrDiscoverConfig } from '../load-config.ts';
 import { lineWriter } from '../print.ts';
 import { blockerOf, type Condition, conditionsOf, unmetOf } from './conditions.ts';
 import { type FinalFailure, findFailure } from './failure.ts';
-import { readGoal, type WaitGoal } from './goal.ts';
+import { isWholeBoot, readGoal, type WaitGoal } from './goal.ts';
 import { remedyFor } from './remedy.ts';
 import { createChangeFilter, jsonWriter, textWriter, type WaitEnd } from './writers.ts';
 
@@ -102,7 +102,7 @@ const waitFor = async (
   await pendingResult;
 
   // The checks pass long before the logs, disks and jobs have been read. The poll of `status` reads everything.
-  while (isReached && goal.source === 'health') {
+  while (isReached && (goal.source === 'health' || isWholeBoot(goal))) {
     const remainingMs = (): number => (timeoutMs === 0 ? 0 : timeoutMs - (clock.monotonic() - startMs));
     const settled = await pollLikeStatus(app, context, timeoutMs === 0 ? undefined : remainingMs());
     const conditions = settled ? conditionsOf(settled, goal) : [unreadCondition];
