@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # Story: One disk of a mirror fails. Everything keeps working.
 #   The lab's hosts share a kernel that has no /proc/mdstat, so grep is given a file in that format in its place.
 # Source: ordinary operations

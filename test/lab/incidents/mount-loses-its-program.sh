@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # Story: The FUSE program behind a mount is killed. The web server that serves its files keeps running.
 # Source: ordinary operations
 # Cluster: wrappers

@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # Story: A generated list of hosts loses the name to which nginx passes its requests. nginx still has the address from
 #   its start, so every unit runs and every check passes, but nothing else on the host finds that server.
 # Source: ordinary operations

@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # Story: The host's only name server is stopped. An application that looks up its database for each request keeps
 #   running, and answers with errors.
 # Source: ordinary operations

@@ -9,7 +9,7 @@ import { namesCollector } from '../../../../src/observe/names/names-collector.ts
 import { parseNames } from '../../../../src/observe/names/script.ts';
 import { collectorOn } from '../../../helpers/collector.ts';
 import { planOn, type Setup, STOPPED, smallCluster } from '../../act/plan/small-cluster.ts';
-import { START_MS } from '../../diagnose/world.ts';
+import { START_MS, unhealthyResponse } from '../../diagnose/world.ts';
 
 const SILENT: NameServer = { address: '10.255.255.53', answers: false };
 const WORKING: NameServer = { address: '192.0.2.53', answers: true };
@@ -86,6 +86,17 @@ describe('a watched name server', () => {
       role: 'symptom',
       causedBy: cluster.causes,
     });
+  });
+
+  it('explains a failing check of a service that logs failed lookups', () => {
+    const cluster = smallCluster({
+      services: { ...services, app: { checks: [{ id: 'health', kind: 'http', port: 8100 }] } },
+      units: { 'dnsmasq@node01': STOPPED },
+      responses: ({ instance }, atMs) =>
+        instance === 'app@node01' ? unhealthyResponse(atMs, {}) : undefined,
+      observations: [namesOn('node01', { servers: [local(false)] }), logsLookupError()],
+    });
+    expect(cluster.causes).toMatchObject([{ where: 'dnsmasq on node01', explains: ['app@node01'] }]);
   });
 
   it('may not be stopped with a plain yes, unless the node has another one that answers', () => {
