@@ -37,6 +37,20 @@ it('shows a new line on a quiet day without a key, once for all nodes, and statu
   expect(statusText(store.getState().cluster)).toMatch(/What is new\n.*iam +Worker 7 suspended \(3 times\)/u);
 });
 
+it('status lists an ordinary line that keeps repeating, however many errors have come since', () => {
+  const errors = [...'ghijklmn'].map((word) => ({
+    text: `${word} failed`,
+    priority: 3,
+    unit: `${word}.service`,
+  }));
+  const statusWith = (isRepeating: boolean): string => {
+    const line = { text: 'Ignoring request', agoMs: 600_000, count: 300, isRepeating };
+    return statusText(storeWith('healthy', { node01: [line, ...errors] }).getState().cluster);
+  };
+  expect(statusWith(true)).toContain('Ignoring request (300 times)');
+  expect(statusWith(false)).not.toContain('Ignoring request');
+});
+
 it.each([
   ['healthy', false],
   ['quorum-lost', true],
