@@ -11,7 +11,9 @@ import { binsOf, type Flow, type FlowLog, flowOf, type LoggedKind } from './line
 import {
   countWithin,
   firstMsOf,
+  joinBins,
   lastMsOf,
+  pausesBetween,
   sampleOf,
   shareOfUsual,
   surpriseOf,
@@ -38,11 +40,33 @@ const MAX_EXAMINED = 6;
 /** Work is a side line if it has less than these shares of all lines of success, or of the busiest other flow. */
 const SIDE_LINE = { ofSuccess: 0.25, ofBusiest: 0.1 };
 
+/** The kinds whose first line came after `ms`. */
+const kindsNewSince = (flows: readonly Flow[], ms: number): readonly LoggedKind[] =>
+  flows.flatMap(({ kinds }) => kinds.filter(({ bins }) => firstMsOf(bins) > ms));
+
+/** Lines that first came within `aroundMs` of so many new `errors` belong to that fault, unless they last for `lastingMs`. */
+const WITH_FAULT = { errors: 5, aroundMs: 30_000, lastingMs: 900_000 };
+
+/** Whether the lines are what a program logs during a fault, so that they stop with its repair. */
+const beganWithErrors = ({ bins }: Flow, onsetMs: number, { failures }: FlowLog): boolean => {
+  const firstMs = firstMsOf(bins);
+  const fromMs = firstMs - WITH_FAULT.aroundMs;
+  const newErrors = binsOf(
+    kindsNewSince(
+      failures.filter(({ outcome }) => outcome === 'error'),
+      fromMs,
+    ),
+  );
+  const count = countWithin(newErrors, fromMs, Math.min(onsetMs, firstMs + WITH_FAULT.aroundMs));
+  return onsetMs - firstMs < WITH_FAULT.lastingMs && count >= WITH_FAULT.errors;
+};
+
 /** The flow with its usual rate before `onsetMs`; undefined if it had none. */
-export const workOf = (flow: Flow, onsetMs: number, { known }: FlowLog): Work | undefined => {
+export const workOf = (flow: Flow, onsetMs: number, log: FlowLog): Work | undefined => {
   const usual = usualRateOf(flow.bins, onsetMs);
   if (!usual || usual.toMs - usual.fromMs < ESTABLISHED_MS[flow.outcome === 'success' ? 'success' : 'other'])
     return undefined;
+  if (flow.outcome !== 'success' && beganWithErrors(flow, onsetMs, log)) return undefined;
   const openingMs = Math.max(
     OPENING.minMs,
     OPENING.minEvents * usual.meanPauseMs,
@@ -52,7 +76,7 @@ export const workOf = (flow: Flow, onsetMs: number, { known }: FlowLog): Work | 
   return {
     ...flow,
     usual,
-    opening: { fromMs: usual.toMs, toMs: Math.min(known.toMs, usual.toMs + openingMs) },
+    opening: { fromMs: usual.toMs, toMs: Math.min(log.known.toMs, usual.toMs + openingMs) },
   };
 };
 
@@ -82,10 +106,6 @@ const isMissing = (work: Work): boolean =>
   work.opening.toMs - work.opening.fromMs >= MIN_LOSS_MS &&
   shareOfUsual(work.bins, work.usual, work.opening) < DROPPED_SHARE &&
   surpriseOfLoss(work) >= CERTAIN.oneForOne;
-
-/** The kinds whose first line came after `ms`. */
-const kindsNewSince = (flows: readonly Flow[], ms: number): readonly LoggedKind[] =>
-  flows.flatMap(({ kinds }) => kinds.filter(({ bins }) => firstMsOf(bins) > ms));
 
 /** Whether new lines come in the place of the work: other lines of success, or any that a new run has brought. */
 const isReworded = ({ kinds, usual, opening, bins }: Work, log: FlowLog): boolean => {
@@ -219,8 +239,11 @@ export const failuresInPlaceOf = (work: Work, log: FlowLog): Flow | undefined =>
 
 /** The work is back at `share` of its usual rate, in the last `fromMs` or any multiple, if that is no chance. */
 const RETURN = { share: 0.75, surprise: 7, fromMs: 8000 };
-/** A run of successes ends a fault if that `chance` is left of such a run within it, and no failure came for `quietMs`. */
-const RUN = { chance: 0.01, quietMs: 3000 };
+/**
+ * A fault has ended after `quietMs` without a failure, and a run of successes that has only this `chance` to occur during
+ * it. One success is enough after so many of the `longestPauses` between the failures, or if `totalTries` have all failed.
+ */
+const RUN = { chance: 0.01, quietMs: 3000, longestPauses: 3, totalTries: 20 };
 
 /** Whether the work has been at about its usual rate lately, although it was not before. */
 export const hasReturned = ({ bins, usual }: Work, { known: { toMs } }: FlowLog): boolean => {
@@ -242,7 +265,14 @@ export const succeedsAgain = ({ bins, usual }: Work, failure: Flow, { known }: F
   // Half a success is added, because a few failures in a row do not prove that every try fails.
   const successChance = Math.min(DROPPED_SHARE, (sampleOf(bins, usual, fault).count + 0.5) / (tries + 1));
   const { count, ms } = sampleOf(bins, usual, { fromMs: fault.toMs, toMs: known.toMs });
-  return ms >= RUN.quietMs && tries * successChance ** count < RUN.chance;
+  const failurePausesMs = pausesBetween(joinBins(failure.bins.filter(({ toMs }) => toMs > fault.fromMs))).map(
+    ({ fromMs, toMs }) => toMs - fromMs,
+  );
+  const wasTotal = tries >= RUN.totalTries && countWithin(bins, fault.fromMs, fault.toMs) === 0;
+  if (wasTotal && count > 0) return true;
+  const areFailuresOverdue =
+    count > 0 && failurePausesMs.length > 2 && ms > RUN.longestPauses * Math.max(...failurePausesMs);
+  return ms >= RUN.quietMs && (areFailuresOverdue || tries * successChance ** count < RUN.chance);
 };
 
 /**

@@ -23,7 +23,7 @@ const SUCCESS =
   /(?<!(?:\bnot|n't|\bnever|\bno)(?: be| been)? )\b(?:succe(?:ss(?:ful(?:ly)?)?|eded)|ok|done|finished|complete[d]?|sent|delivered|relayed|saved|stored|written|wrote|processed|handled|served|answered|repl(?:y|ied)|resolved|uploaded|published|flushed|shipped|exported|committed|synced|acked|acknowledged|granted|authenticated|logged in|login(?=: )|accept(?=\b(?! \w))|accepted (?:password|publickey)|dhcpack|noerror)\b|\berr=0\b/iu;
 /** A program reports that it is alive, or that it has nothing to do. Such a line may well say "ok" or "timeout". */
 const IDLE =
-  /\b(?:heartbeat|keep-?alive|alive|health\w{0,6}|ping|pong|tick|idle|stat(?:istic)?s|uptime|nothing to|(?:queue|spool|inbox)(?: is)? empty|empty queue|no (?:new |more |pending )?(?:jobs?|work|messages?|tasks?|items?|files?|events?))\b/iu;
+  /\b(?:heartbeat|keep-?alive|alive|health\w{0,6}|ping|pong|tick|idle|stat(?:istic)?s|uptime|nothing to|(?:queue|spool|inbox)(?: is)? empty|empty queue|no (?:new |more |pending )?(?:action|jobs?|work|messages?|tasks?|items?|files?|events?))\b/iu;
 /** Work arrives, begins or is looked for. */
 const INTAKE =
   /\b(?:(?:dis)?connect(?:ed|ion|ing)?|accepted|received?|got|incoming|attempt|start(?:ed|ing)?|begin|open(?:ed)?|clos(?:ed|ing)|(?:en)?queued|quer(?:y|ies)|poll(?:ed|ing)?|check(?:ing)?|wait(?:ing)?|sleep(?:ing)?|(?:process|send|handl|fetch|forward|upload|runn)ing|forwarded|picked)\b/iu;

@@ -25,6 +25,9 @@ export type WeighedError = RepeatingError & {
 /** An error belongs to a loss of work if the two began within this time of each other, ms. */
 const SAME_ONSET_MS = 60_000;
 
+/** Failures are reported for so many of their pauses after the last one, or for `minMs`. */
+const FADING = { pauses: 10, minMs: 45_000 };
+
 const isSameMessage = (one: string, other: string): boolean =>
   templateOf(messageOf(one)) === templateOf(messageOf(other));
 
@@ -38,7 +41,9 @@ export const isOfPresentRun = (loss: LostSuccess, node: string, cluster: Cluster
   if (!isUp(unit)) return false;
   if (loss.invocation && unit.invocation) return loss.invocation === unit.invocation;
   const startMs = cluster.atMs - (elapsedOnNode(snapshot, unit.activeEnterMs, cluster.atMs) ?? Infinity);
-  return Boolean(loss.failure?.perMinute) || startMs < loss.sinceMs;
+  // The lines of a file do not tell their run, so a later run is blamed only once the earlier failures have ceased.
+  const fadingMs = Math.max(FADING.minMs, (FADING.pauses * 60_000) / (loss.failure?.perMinute ?? 0));
+  return startMs < loss.sinceMs || cluster.atMs - startMs > fadingMs;
 };
 
 /** Whether the error has taken the place of the usual lines. Those that have only stopped are in another log. */

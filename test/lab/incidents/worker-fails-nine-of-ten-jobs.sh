@@ -3,7 +3,7 @@
 # Source: ordinary operations
 # Cluster: wrappers
 # Kind: incident
-# Opens: after
+# Opens: before
 # Shows: journal
 # Right: Nine of ten jobs of invoicer fail, because it may not write to their folders.
 # Cause: invoicer
