@@ -172,7 +172,7 @@ const withoutRepetitions = (entries: readonly NewsEntry[]): readonly NewsEntry[]
 };
 
 /** Whether the event is a new kind of log line that is still logged again and again. It counts like an error. */
-const isRepeatingLine = (event: ClusterEvent): boolean =>
+export const isRepeatingLine = (event: ClusterEvent): boolean =>
   isNodeEvent(event) && event.report.line?.isRepeating === true;
 
 /** How much an entry is likely to tell: what people did and errors most, and the beginnings of symptoms least. */

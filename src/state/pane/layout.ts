@@ -1,6 +1,8 @@
 /** Divides the rows of a view between its list and the pane below. Pure. */
 
-import { type AppState, topFrame } from '../state.ts';
+import { isRepeatingLine } from '../../history/what-is-new.ts';
+import { newsOf } from '../rows.ts';
+import { type AppState, isOneHost, topFrame } from '../state.ts';
 import { hasNewsOfProblem } from './tabs.ts';
 
 /** The least useful heights: a bar with three rows below it, and a list that says why it is empty. */
@@ -39,6 +41,12 @@ const UNITS_PANE_SHARE = 0.3;
 export const unitsPaneRowsOf = (rows: number): number =>
   rows >= UNITS_PANE_FROM_ROWS && rows < Infinity ? Math.floor(rows * UNITS_PANE_SHARE) : 0;
 
+/** On one host the units are the first screen, which must show a new line that goes on, even without a problem. */
+const hasRepeatingNews = (state: AppState): boolean =>
+  isOneHost(state) && newsOf(state).some(({ event }) => isRepeatingLine(event));
+
 /** Whether the pane below the units has the list of what is new, which gives way to the log of a selected unit. */
 export const showsNewsBelowUnits = (state: AppState): boolean =>
-  topFrame(state.ui).anchor === undefined && state.ui.filter.text === '' && hasNewsOfProblem(state);
+  topFrame(state.ui).anchor === undefined &&
+  state.ui.filter.text === '' &&
+  (hasNewsOfProblem(state) || hasRepeatingNews(state));
