@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # Story: nginx serves a site on port 80, and an API on port 8443. The certificate of the API comes from a private CA
 #   that the console does not know, and has expired before anybody opens the console.
 # Source: ordinary operations

@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # Story: nginx serves its site with a valid certificate. Its default server still has the self-signed one from the
 #   installation, which has expired. No client gets that one.
 # Source: ordinary operations
