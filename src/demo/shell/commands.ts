@@ -250,8 +250,10 @@ const ss: Command = (shell, args) => {
 };
 
 /** A simulated node has neither timers nor cron. */
-const noJobs = ({ world }: Shell): Reply =>
-  done(`${marker('now')}\n${Math.floor(world.nowMs / 1000)} +0000\n${marker('end')}\n`);
+const noJobs = (shell: Shell): Reply => {
+  const seconds = Math.floor(shell.wallMs(shell.world.nowMs) / 1000);
+  return done([marker('now'), `${seconds} +0000`, marker('crontabs'), marker('end'), ''].join('\n'));
+};
 
 const script: Command = (shell, args) => {
   if (args[1] === SUMMARY_SCRIPT) return summariseJournal(shell, args.slice(3));

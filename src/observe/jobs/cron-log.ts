@@ -48,7 +48,7 @@ export const jobKey = (user: string, command: string): string =>
 export type LoggedJob = { readonly user: string; readonly command: string; readonly runs: readonly JobRun[] };
 
 /** A complaint about a crontab. `source` is its path, or `crontabOf` an account. */
-export type LoggedRejection = { readonly source: string; readonly why: string; readonly atMs: number };
+type LoggedRejection = { readonly source: string; readonly why: string; readonly atMs: number };
 
 export type CronLog = {
   /** By `jobKey`. */

@@ -178,7 +178,7 @@ const readOwnCrontab = async (run: CollectorRun, state: State, account: string, 
 
 const updateCrontabs = async (run: CollectorRun, state: State, answer: JobsAnswer, sinceMs: number) => {
   const { sections, nowMs, zoneMs, account } = answer;
-  const daemon = parseDaemon(sections.daemon ?? [], sections.processes ?? []);
+  const daemon = parseDaemon(sections.daemon ?? [], sections.commands ?? []);
   const reading: CronReading = {
     daemon,
     entries: parseCrontabs(sections.crontabs ?? []),

@@ -70,7 +70,7 @@ export const JOBS_SCRIPT = asOneLine(String.raw`
     crontabs)
       echo ${marker('daemon')};
       TZ=UTC systemctl show -p ${DAEMON_PROPERTIES} cron.service crond.service cronie.service;
-      echo ${marker('processes')}; pgrep -ax 'crond?';
+      echo ${marker('commands')}; pgrep -ax 'crond?';
       files=; for file in /etc/crontab /etc/cron.d/* /var/spool/cron/* /var/spool/cron/crontabs/*; do
         [ -f "$file" ] && case $file in *[!A-Za-z0-9_./@-]*) ;; *) files="$files $file" ;; esac;
       done;
@@ -107,7 +107,7 @@ export const jobsCommand = (sinceMs: number, words: readonly string[]): Command 
   ]);
 
 const SECTIONS = [
-  ...['now', 'daemon', 'processes', 'changes', 'crontabs', 'packages'],
+  ...['now', 'daemon', 'commands', 'changes', 'crontabs', 'packages'],
   ...['own', 'cron', 'timers', 'runs', 'end'],
 ] as const;
 
