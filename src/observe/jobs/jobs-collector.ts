@@ -82,9 +82,11 @@ const hasTrouble = ({ runs: [last], timer, cron }: JobFacts): boolean =>
   ['failed', 'skipped'].includes(last?.outcome ?? '') ||
   Boolean(timer?.isStopped ?? cron?.missedMs ?? cron?.output?.error);
 
-const hasCronProblem = ({ result }: State): boolean =>
-  result !== undefined &&
-  (result.rejections.length > 0 || result.jobs.some((job) => job.cron && !job.isPackaged && hasTrouble(job)));
+const hasCronProblem = ({ result }: State): boolean => {
+  const { jobs = [], rejections = [], daemon } = result ?? {};
+  const ownJobs = jobs.filter((job) => job.cron && !job.isPackaged);
+  return rejections.length > 0 || ownJobs.some((job) => !daemon?.isRunning || hasTrouble(job));
+};
 
 const isDue = (scheduler: Scheduler, run: CollectorRun, snapshot: NodeUnits, state: State): boolean => {
   const { clock } = run;
