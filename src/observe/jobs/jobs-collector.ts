@@ -82,9 +82,11 @@ const hasTrouble = ({ runs: [last], timer, cron }: JobFacts): boolean =>
   ['failed', 'skipped'].includes(last?.outcome ?? '') ||
   Boolean(timer?.isStopped ?? cron?.missedMs ?? cron?.output?.error);
 
-const hasCronProblem = ({ result }: State): boolean =>
-  result !== undefined &&
-  (result.rejections.length > 0 || result.jobs.some((job) => job.cron && !job.isPackaged && hasTrouble(job)));
+const hasCronProblem = ({ result }: State): boolean => {
+  const { jobs = [], rejections = [], daemon } = result ?? {};
+  const ownJobs = jobs.filter((job) => job.cron && !job.isPackaged);
+  return rejections.length > 0 || ownJobs.some((job) => !daemon?.isRunning || hasTrouble(job));
+};
 
 const isDue = (scheduler: Scheduler, run: CollectorRun, snapshot: NodeUnits, state: State): boolean => {
   const { clock } = run;
@@ -178,7 +180,7 @@ const readOwnCrontab = async (run: CollectorRun, state: State, account: string, 
 
 const updateCrontabs = async (run: CollectorRun, state: State, answer: JobsAnswer, sinceMs: number) => {
   const { sections, nowMs, zoneMs, account } = answer;
-  const daemon = parseDaemon(sections.daemon ?? [], sections.processes ?? []);
+  const daemon = parseDaemon(sections.daemon ?? [], sections.commands ?? []);
   const reading: CronReading = {
     daemon,
     entries: parseCrontabs(sections.crontabs ?? []),
