@@ -8,7 +8,7 @@ import type { Cluster, Headline } from '../../model/cluster.ts';
 import { causesOf, type Finding, hasOnlyAnomaly } from '../../model/finding.ts';
 import { instancesAmong } from '../../model/lookup.ts';
 import { detectorOf } from '../detectors/list.ts';
-import { recurringSentence } from '../detectors/recurring.ts';
+import { worksBetweenEpisodes } from '../detectors/recurring.ts';
 import { isWorse } from '../health/rollup.ts';
 import { isDefinite, STRENGTH, strengthOf, strongestCause } from '../link/strength.ts';
 import { isSideIssue } from '../rank.ts';
@@ -171,7 +171,9 @@ const continuesLoop = (shown: Cluster, next: Cluster): boolean => {
   const [shownLoop, loop] = [shown, next].map(restartLoopOf);
   if (shownLoop === undefined || shownLoop.id !== loop?.id || shownLoop.where !== loop.where) return false;
   if (repairPhaseOf(shown) !== repairPhaseOf(next)) return false;
-  if (shown.headline.sentence === recurringSentence(shownLoop)) return true;
+  const worksAtTimes = detectorOf(shownLoop).isBetweenEpisodes || worksBetweenEpisodes(shownLoop, shown);
+  // A lost quorum or a proven obstacle has a sentence of its own, which is false while the unit works.
+  if (worksAtTimes && shown.findings[0]?.priority !== 'quorum-lost' && !shownLoop.obstacle) return true;
   return shown.findings[0]?.id === next.findings[0]?.id && shownLoop.obstacle === loop.obstacle;
 };
 

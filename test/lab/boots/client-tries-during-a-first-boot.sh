@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # Story: An application needs 50 s for its first start. nginx is up at once, and a client is already trying.
 # Source: ordinary operations
 # Cluster: bare

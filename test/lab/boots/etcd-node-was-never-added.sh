@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # Story: etcd works on node01 as a cluster of one. node02 is set up to join it, but nobody has run etcdctl member add.
 # Source: ordinary operations
 # Cluster: bare

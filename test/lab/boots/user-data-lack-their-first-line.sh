@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # Story: The user data of node02 lack the line #cloud-config.
 # Source: ordinary operations
 # Cluster: bare

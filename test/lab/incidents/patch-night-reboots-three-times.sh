@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # Story: A host is rebooted three times in order. One of its services exits with 1 whenever it is asked to stop.
 # Source: ordinary operations
 # Cluster: wrappers

@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # Story: A new release of a service dies 3 s after each start, and systemd restarts it each time.
 # Source: ordinary operations
 # Cluster: wrappers

@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # Story: A worker without a port dies 18 s after each start, and systemd restarts it each time.
 # Source: ordinary operations
 # Cluster: wrappers
