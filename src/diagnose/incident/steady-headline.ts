@@ -169,7 +169,8 @@ const restartLoopOf = (cluster: Cluster): Finding | undefined => {
  */
 const continuesLoop = (shown: Cluster, next: Cluster): boolean => {
   const [shownLoop, loop] = [shown, next].map(restartLoopOf);
-  if (shownLoop === undefined || shownLoop.id !== loop?.id || shownLoop.where !== loop.where) return false;
+  if (shownLoop === undefined || shownLoop.id !== loop?.id) return false;
+  if (shownLoop.nodes.join() !== loop.nodes.join()) return false;
   if (repairPhaseOf(shown) !== repairPhaseOf(next)) return false;
   const worksAtTimes = detectorOf(shownLoop).isBetweenEpisodes || worksBetweenEpisodes(shownLoop, shown);
   // A lost quorum or a proven obstacle has a sentence of its own, which is false while the unit works.

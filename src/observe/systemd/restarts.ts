@@ -199,6 +199,9 @@ export const restartsCollector = defineCollector({
       ({ container, activeEnterMs = -Infinity }) =>
         !container && uptimeMs - activeEnterMs < RELAPSE_WINDOW_MS,
     );
+    const previousFacts = cluster?.facts.restarts.get(node.name);
+    // The journal is read only once a unit has started, and only it can say how the last boot has ended.
+    if (previousFacts && previousFacts.bootId !== bootId && recentlyStarted.length === 0) return undefined;
     const {
       times,
       boots: journalBoots,
@@ -230,7 +233,6 @@ export const restartsCollector = defineCollector({
         series.set(unit, { ...recurrenceOf(seriesTimes), ...(restarter && { after: restarter }) });
     }
 
-    const previousFacts = cluster?.facts.restarts.get(node.name);
     const previous = { ...previousFacts, boots: previousFacts?.series.get(BOOT_SERIES_KEY) };
     const { boots, bootSeenMs } = await countBoots(snapshot, previous, journalBoots, actionsSince);
     if (boots !== undefined) series.set(BOOT_SERIES_KEY, boots);
