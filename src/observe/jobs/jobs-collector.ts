@@ -6,7 +6,7 @@
 import type { JobFacts, JobRun, NodeJobs } from '../../model/job-schema.ts';
 import type { NodeUnits } from '../../model/observation.ts';
 import type { UnitName } from '../../model/topology.ts';
-import { isSystemStopping, isUp } from '../../model/unit-state.ts';
+import { hasFailed, isSystemStopping, isUp } from '../../model/unit-state.ts';
 import { type CollectorRun, defineCollector } from '../collect/collector.ts';
 import { SCRIPT_TIMEOUT_MS } from '../collect/scripts.ts';
 import { type CronReading, cronJobsOf, parseChanges, rejectionsOf } from './cron-jobs.ts';
@@ -82,6 +82,10 @@ const hasTrouble = ({ runs: [last], timer, cron }: JobFacts): boolean =>
   ['failed', 'skipped'].includes(last?.outcome ?? '') ||
   Boolean(timer?.isStopped ?? cron?.missedMs ?? cron?.output?.error);
 
+/** Such a failure must be read from the journal soon, because a reboot would erase it from the snapshot. */
+const hasUnitFailed = ({ timer }: JobFacts, { units }: NodeUnits): boolean =>
+  units.some((unit) => unit.unit === timer?.unit && hasFailed(unit));
+
 const hasCronProblem = ({ result }: State): boolean => {
   const { jobs = [], rejections = [], daemon } = result ?? {};
   const ownJobs = jobs.filter((job) => job.cron && !job.isPackaged);
@@ -95,7 +99,10 @@ const isDue = (scheduler: Scheduler, run: CollectorRun, snapshot: NodeUnits, sta
   const ageMs = clock.monotonic() - last.atMs;
   const { jobs = [] } = state.result ?? {};
   const ownJobs = jobs.filter((job) => !job.isPackaged && (scheduler === 'cron' ? job.cron : job.timer));
-  const hasProblem = scheduler === 'cron' ? hasCronProblem(state) : ownJobs.some(hasTrouble);
+  const hasProblem =
+    scheduler === 'cron'
+      ? hasCronProblem(state)
+      : ownJobs.some((job) => hasTrouble(job) || hasUnitFailed(job, snapshot));
   if (newsOf(scheduler, run, snapshot) !== last.news) {
     const isSettled = scheduler === 'timers' || clock.now() + state.skewMs - lastCronLineMs(run) >= SETTLE_MS;
     // A log that never rests must not put the reading off for good.
