@@ -53,6 +53,8 @@ const parseEpisode = (text: string): LineEpisode | [] => {
   const record = parseRecord(json);
   const { line } = (record && entryOf(record, ANY_UNIT)) ?? {};
   if (line === undefined) return [];
+  // cron logs each `crontab -l`, with which plasmatop reads the account's own jobs.
+  if (record?.fields.SYSLOG_IDENTIFIER === 'crontab' && line.text.includes(') LIST (')) return [];
   const times = { count: Number(count), lastMs: Math.floor(Number(lastUs) / 1000) };
   if (record?.fields.SYSLOG_IDENTIFIER !== 'sudo')
     return { line: { ...line, unit: sanitiseLine(line.unit, UNIT_CHARS) }, ...times };
