@@ -26,7 +26,7 @@ import {
 export type Work = Flow & { readonly usual: UsualRate; readonly opening: Span };
 
 /** Lines are usual once they have come for this long, ms. Those without a word of success may be part of a start. */
-const ESTABLISHED_MS = { success: 20_000, other: 45_000 };
+const ESTABLISHED_MS = { success: 20_000, other: 30_000 };
 /** A restart, or a failover, interrupts the work for less than this, ms. */
 export const MIN_LOSS_MS = 20_000;
 /** A drop must show within so many events, inside these limits. A later one may be the evening. */

@@ -59,7 +59,7 @@ it('marks a service as degraded when it stops logging its routine message and st
   await clock.advance(40_000);
   stop();
   logEverySecond(simulation, 'flaredb', TOO_MANY_CLIENTS);
-  const text = await screen.until('◐ FlareDB logs new errors on node02, and its usual lines have stopped.');
+  const text = await screen.until('◐ FlareDB logs failures in place of its work on node02.');
   expect(text).toMatch(/❯.* flaredb .*◐ .* errors/u);
   expect(await screen.press('enter')).toMatch(/FlareDB +◐ degraded.*◐ node02/su);
   expect(await screen.press(...paletteKeys('impact'))).toMatch(

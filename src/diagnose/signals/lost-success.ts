@@ -39,11 +39,12 @@ export const isOfPresentRun = (loss: LostSuccess, node: string, cluster: Cluster
   // The units of other accounts are known only by their logs.
   if (snapshot === undefined || unit === undefined) return true;
   if (!isUp(unit)) return false;
-  if (loss.invocation && unit.invocation) return loss.invocation === unit.invocation;
   const startMs = cluster.atMs - (elapsedOnNode(snapshot, unit.activeEnterMs, cluster.atMs) ?? Infinity);
+  if (startMs < loss.sinceMs) return true;
+  if (loss.invocation && unit.invocation) return loss.invocation === unit.invocation;
   // The lines of a file do not tell their run, so a later run is blamed only once the earlier failures have ceased.
   const fadingMs = Math.max(FADING.minMs, (FADING.pauses * 60_000) / (loss.failure?.perMinute ?? 0));
-  return startMs < loss.sinceMs || cluster.atMs - startMs > fadingMs;
+  return cluster.atMs - startMs > fadingMs;
 };
 
 /** Whether the error has taken the place of the usual lines. Those that have only stopped are in another log. */

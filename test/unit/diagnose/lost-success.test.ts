@@ -9,6 +9,7 @@ import {
   afterPolls,
   evaluateWorld,
   makeUnit,
+  NODE_CLOCK_MS,
   START_MS,
   withObservations,
   withSnapshot,
@@ -29,7 +30,8 @@ const errorOf = (text: string) => ({ ...LINE, text, priority: 3, perMinute: 60, 
 /** Evaluates the cluster after these nodes have reported the same about their logs. */
 const evaluateWith = (result: Partial<NodeResults['logErrors']>, nodes = NODES) => {
   const world = NODES.reduce(
-    (before, node) => withSnapshot(before, node, [makeUnit('worker', { invocation: 'present' })]),
+    (before, node) =>
+      withSnapshot(before, node, [makeUnit('worker', { invocation: 'present', activeEnterMs: 1 })]),
     afterPolls(worldWithNodes(2, ['worker'], site), 8),
   );
   const observations = NODES.flatMap(
@@ -61,7 +63,11 @@ test('the service is only degraded while a part of the work succeeds, or another
 });
 
 test('the failures of an earlier run raise no alarm', () => {
-  expect(evaluateWith({ lostSuccesses: [{ ...FAILING, invocation: 'earlier' }] }).findings).toEqual([]);
+  expect(
+    evaluateWith({
+      lostSuccesses: [{ ...FAILING, invocation: 'earlier', sinceMs: START_MS - 2 * NODE_CLOCK_MS }],
+    }).findings,
+  ).toEqual([]);
 });
 
 test('work that has only stopped is an anomaly for a while, and an outage beside a new error in another log', () => {
