@@ -63,7 +63,7 @@ it('marks a service as degraded when it stops logging its routine message and st
   expect(text).toMatch(/❯.* flaredb .*◐ .* errors/u);
   expect(await screen.press('enter')).toMatch(/FlareDB +◐ degraded.*◐ node02/su);
   expect(await screen.press(...paletteKeys('impact'))).toMatch(
-    /flaredb on node02: .*errors.* Below, "works" means only/u,
+    /flaredb on node02: its work fails\. Below, "works" means only/u,
   );
   expect((await run('status')).exitCode).toBe(1);
 });
