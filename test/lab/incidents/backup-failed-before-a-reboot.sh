@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # Story: The nightly backup fails. Then its host reboots, and systemd forgets the failure.
 # Source: ordinary operations
 # Cluster: wrappers

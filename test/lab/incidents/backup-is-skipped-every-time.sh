@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # Story: The disk for the backup is no longer mounted, so a condition skips each run of its timer.
 # Source: ordinary operations
 # Cluster: wrappers

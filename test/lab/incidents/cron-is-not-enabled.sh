@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # Story: cron was started by hand and never enabled. After a reboot, no job runs.
 # Source: ordinary operations
 # Cluster: wrappers

@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # Story: The folder of an export is removed. Its cron job fails from then on, and cron logs no exit status.
 # Source: ordinary operations
 # Cluster: wrappers

@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # Story: A deployment installs a crontab that its group may write to. cron ignores the file.
 # Source: ordinary operations
 # Cluster: wrappers

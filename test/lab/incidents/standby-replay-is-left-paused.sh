@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # Story: The replay on a standby is paused for an export, and is never resumed. The standby still receives all WAL, and
 #   answers the reports from old data.
 # Source: ordinary operations

@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # Story: A failover drill has promoted the standby while the primary still runs. The console opens afterwards, and has
 #   never seen one follow the other. Searches go to the former standby, and no longer find new products.
 # Source: ordinary operations

@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # Story: A cleanup removes the folder into which PostgreSQL archives its WAL. Queries still work, but no backup has the
 #   new writes, and the WAL is kept until the disk is full.
 # Source: ordinary operations

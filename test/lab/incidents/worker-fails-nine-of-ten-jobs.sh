@@ -1,3 +1,5 @@
+# shellcheck shell=bash
+# shellcheck disable=SC2016 # The host expands these commands.
 # Story: A clean-up takes the right to write away from nine of the ten folders into which a worker puts invoices. The
 #   worker has no port, and keeps running.
 # Source: ordinary operations

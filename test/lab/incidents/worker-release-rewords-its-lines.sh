@@ -1,3 +1,5 @@
+# shellcheck shell=bash
+# shellcheck disable=SC2016 # The host expands these commands.
 # Story: A release of a worker words its lines differently, and warns about a cache that it can do without.
 # Source: ordinary operations
 # Cluster: wrappers
