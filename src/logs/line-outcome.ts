@@ -86,5 +86,5 @@ export const labelOf = ({ text }: LogLine): string => {
   return words
     .slice(firstIndex, firstIndex + LABEL_WORDS)
     .join(' ')
-    .replaceAll(/^… ?|[ …,:;]+$/gu, '');
+    .replaceAll(/^… ?|[ …,:;]{1,100}$/gu, '');
 };

@@ -153,14 +153,11 @@ const healthConditions = (cluster: Cluster, { nodes, only }: WaitGoal): readonly
   });
 
 /** A boot has failed if cloud-init has ignored the user data, although all its units succeed. */
-const userDataConditions = ({ causes }: Cluster): readonly Condition[] =>
-  causes
-    .flatMap(({ kind, verdict, summary }) =>
-      kind === 'user-data-ignored'
-        ? { type: 'cluster', name: 'cluster', state: verdict, message: summary, isMet: false }
-        : [],
-    )
-    .slice(0, 1);
+const userDataConditions = ({ causes }: Cluster): readonly Condition[] => {
+  const cause = causes.find(({ kind }) => kind === 'user-data-ignored');
+  if (cause === undefined) return [];
+  return [{ type: 'cluster', name: 'cluster', state: cause.verdict, message: cause.summary, isMet: false }];
+};
 
 /** A service may also run on a node of which nothing is known. */
 const unreadConditions = (cluster: Cluster): readonly Condition[] =>

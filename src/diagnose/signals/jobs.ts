@@ -110,7 +110,7 @@ const cronProblem = (job: JobFacts, place: Place): JobProblem | undefined => {
     return { kind: 'overdue', why: `cron is not ${facts.daemon ? 'running' : 'installed'}` };
   if (missedMs === undefined) return undefined;
   const time = formatTimeOfDay(missedMs, cluster.atMs, cluster.options.timeZone ?? 0).slice(0, -':00'.length);
-  const isIgnored = job.runs.length === 0 && /\.[^/]*$/u.test(job.source ?? '');
+  const isIgnored = job.runs.length === 0 && /\.[^/]{0,255}$/u.test(job.source ?? '');
   const why = isIgnored ? 'cron ignores a file with a dot in its name' : `cron did not start it at ${time}`;
   return { kind: 'overdue', why, atMs: missedMs };
 };

@@ -41,7 +41,7 @@ export const parseCloudInit = (text: string): CloudInitResult | undefined => {
   );
   if (warning === undefined) return {};
   // The rest of the message quotes the user data, which may hold secrets.
-  const [summary = ''] = warning.split(/: ["']|\n|(?<=jinja template for [\w.-]+):| Unable to parse/u);
+  const [summary = ''] = warning.split(/: ["']|\n|(?<=jinja template for [\w.-]{1,255}):| Unable to parse/u);
   return {
     ignoredUserData: sanitiseMessage(summary, WARNING_CHARS),
     ...(warning.startsWith(UNKNOWN_USER_DATA) && OTHER_FORMAT.test(warning) && { mayBeIntended: true }),

@@ -45,7 +45,7 @@ const hasDot = (source: string): boolean => /^\/etc\/cron\.d\/.*\./u.test(source
 
 /** The crontabs of RPM packages, whose database is too slow to ask. */
 const RPM_CRONTAB = /^\/etc\/cron\.d\/(?:0hourly|dailyjobs|raid-check|sysstat)$/u;
-const RUNS_SYSTEM_FOLDER = /\brun-parts .*\/etc\/cron\.(?:hourly|daily|weekly|monthly|yearly)\b/u;
+const RUNS_SYSTEM_FOLDER = /\brun-parts .{0,200}\/etc\/cron\.(?:hourly|daily|weekly|monthly|yearly)\b/u;
 
 const isPackaged = ({ source, command }: CrontabEntry, { packagedPaths }: CronReading): boolean =>
   packagedPaths.includes(source) ||
@@ -88,7 +88,7 @@ const missedTimeOf = (entry: CrontabEntry, lastStartMs: number, reading: CronRea
   return dueMs > expectedFromMs && lastStartMs < previousDueMs + MINUTE_MS ? dueMs : undefined;
 };
 
-const COMMENT = /\s#[^'"]*$/u;
+const COMMENT = /\s#[^'"]{0,1000}$/u;
 
 const jobOf = ({ user, command: rawCommand, runs }: LoggedJob, missedMs?: number): JobFacts => {
   const command = sanitiseMessage(redactCommandLine(rawCommand.replace(COMMENT, '')), TEXT_CHARS);

@@ -134,7 +134,7 @@ export const parseCronLog = (texts: Lines, nowMs: number, daemon: CronDaemon | u
         : { source: sourceOf(name), why: why.toLowerCase().replace('eof', 'EOF'), atMs };
     }),
   );
-  const editedAccounts = edit.flatMap(({ text }) => /\((\S+)\)$/u.exec(text)?.[1] ?? []);
+  const editedAccounts = edit.flatMap(({ text }) => /\((\S{1,255})\)$/u.exec(text)?.[1] ?? []);
   return {
     jobs,
     rejections,

@@ -27,7 +27,7 @@ export const parseCrontab = (source: string, lines: Lines, owner?: string): read
   const isShifted = lines.some((line) => SHIFTS_TIMES.test(line));
   return lines.flatMap((line): CrontabEntry | [] => {
     const [, dash, schedule, rest = ''] = ENTRY.exec(line.slice(0, LINE_CHARS)) ?? [];
-    const [, user = owner, text = rest] = (owner === undefined && /^(\S+)\s+(.+)$/u.exec(rest)) || [];
+    const [, user = owner, text = rest] = (owner === undefined && /^(\S+)\s+(\S.*)$/su.exec(rest)) || [];
     if (schedule === undefined || user === undefined) return [];
     // The first unescaped % ends the command. `-n` tells cronie to mail only failures.
     const [command = ''] = text.replace(/^-n\s+/u, '').split(/(?<!\\)%/u, 1);

@@ -77,7 +77,7 @@ const FAILED = /: Failed with result '([a-z-]{1,40})'\.$/u;
 const EXITED = / process exited, code=(exited|killed|dumped), status=(\d{1,3})\//u;
 const SKIPPED = /^Condition check resulted in |\bskipped(?:,| because)/u;
 /** Versions from 250 to 257 put the condition into parentheses, and older ones do not name it. */
-const CONDITION = /\((Condition\w+=.*)\)\.$|(Condition\w+=.*)$/u;
+const CONDITION = /\((Condition\w{1,64}=.{0,500})\)\.$|(Condition\w{1,64}=.{0,500})$/u;
 
 type Entry = JournalRecord & { readonly id: unknown; readonly text: string };
 
