@@ -859,7 +859,11 @@ const nodeState = z.strictObject({
         z.strictObject({
           kind: z.literal('array').describe('`array`: a software RAID array is degraded or does not run.'),
           name: z.string().describe('This is the name of the array in /proc/mdstat.'),
-          state: z.enum(['active', 'inactive', 'broken']).describe('This is its state in /proc/mdstat.'),
+          state: z
+            .enum(['active', 'inactive', 'broken'])
+            .describe(
+              '`active`: the array runs. `inactive`: it is assembled, but not started. `broken`: too many of its disks have failed.',
+            ),
           members: z
             .strictObject({
               expected: z.number().describe('The array should have this many disks.'),

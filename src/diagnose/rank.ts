@@ -204,8 +204,8 @@ const SAME_FAULT_MS = 60_000;
 
 /** Whether the errors are probably those of the fault that a known log line names, and so say less than the warning. */
 const repeatsWarning = (errors: Finding, warning: Finding): boolean =>
-  warning.kind === 'internal-warning' &&
-  errors.kind === 'log-errors' &&
+  detectorOf(warning).isKnownLine === true &&
+  detectorOf(errors).isLogErrors === true &&
   errors.role === 'anomaly' &&
   errors.services.every((name) => warning.services.includes(name)) &&
   errors.nodes.some((node) => warning.nodes.includes(node)) &&

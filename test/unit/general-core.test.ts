@@ -14,8 +14,8 @@ const { name, services, firstBoot, capabilities, external = [] } = builtinTopolo
 
 const PLASMACLOUD_TERMS = [
   name,
-  // cloud-init is other software.
-  'cloud(?!-init|-config|-final)',
+  // cloud-init is other software, which keeps its state in /var/lib/cloud/instance.
+  'cloud(?!-init|-config|-final|/instance)',
   'VMs',
   ...[...services, ...firstBoot.steps, ...external].map((item) => item.name),
   // Ordinary words, such as "dns" and "metrics", and well-known ports are left out.

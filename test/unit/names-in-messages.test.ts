@@ -68,7 +68,7 @@ const PROSE_AFTER_NAME = wordSet(
 const FOREIGN_NAMES = wordSet('Ctrl-D extraRules gRPC tty useStore');
 /** The flags after the name of one of these programs are not those of plasmatop. */
 const OTHER_PROGRAM =
-  /\b(?:systemctl|systemd-\w+|journalctl|cloud-init|ansible-inventory|docker|podman|df|ps|rpm|mongosh|nixos-rebuild|exporters?)\b/u;
+  /\b(?:systemctl|systemd-\w+|journalctl|cloud-init|ansible-inventory|docker|podman|df|mdadm|ps|rpm|mongosh|nixos-rebuild|exporters?)\b/u;
 
 /** `pattern` finds a name, in its first group that matches. `exists` also gets the text before that name. */
 type Rule = {

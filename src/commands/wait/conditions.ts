@@ -4,6 +4,7 @@
  * goal's `only` limits it to one service or step. Pure.
  */
 
+import { detectorOf } from '../../diagnose/detectors/list.ts';
 import type { BootEntry, BootState, NodeBoot } from '../../diagnose/first-boot/boot-types.ts';
 import { entryLog } from '../../diagnose/first-boot/entry-log.ts';
 import { bootProgress } from '../../diagnose/first-boot/progress.ts';
@@ -152,9 +153,9 @@ const healthConditions = (cluster: Cluster, { nodes, only }: WaitGoal): readonly
     return [{ ...base, state: 'reachable', message: '' }, ...instances];
   });
 
-/** A boot has failed if cloud-init has ignored the user data, although all its units succeed. */
-const userDataConditions = ({ causes }: Cluster): readonly Condition[] => {
-  const cause = causes.find(({ kind }) => kind === 'user-data-ignored');
+/** A boot can fail although all its units succeed, as when cloud-init ignores the user data. */
+const failedBootConditions = ({ causes }: Cluster): readonly Condition[] => {
+  const cause = causes.find((one) => detectorOf(one).failsBoot);
   if (cause === undefined) return [];
   return [{ type: 'cluster', name: 'cluster', state: cause.verdict, message: cause.summary, isMet: false }];
 };
@@ -212,7 +213,7 @@ export const conditionsOf = (cluster: Cluster, goal: WaitGoal): readonly Conditi
   } as const;
   return [
     ...(source === 'boot' ? bootConditions(cluster, goal) : healthConditions(cluster, goal)),
-    ...(isWholeBoot(goal) ? userDataConditions(cluster) : []),
+    ...(isWholeBoot(goal) ? failedBootConditions(cluster) : []),
     ...(needsQuorum && only ? unreadConditions(cluster) : []),
     ...(needsQuorum ? services.flatMap((service) => quorumConditions(cluster, service)) : []),
     ...(source === 'health' && !only ? [{ ...clusterCondition, isMet: verdict === 'ok' }] : []),

@@ -102,13 +102,16 @@ const waitFor = async (
   await pendingResult;
 
   // The checks pass long before the logs, disks and jobs have been read. The poll of `status` reads everything.
-  while (isReached && (goal.source === 'health' || isWholeBoot(goal))) {
-    const remainingMs = (): number => (timeoutMs === 0 ? 0 : timeoutMs - (clock.monotonic() - startMs));
+  const needsConfirmation = goal.source === 'health' || isWholeBoot(goal);
+  const remainingMs = (): number => (timeoutMs === 0 ? 0 : timeoutMs - (clock.monotonic() - startMs));
+  const confirm = async (): Promise<boolean> => {
     const settled = await pollLikeStatus(app, context, timeoutMs === 0 ? undefined : remainingMs());
     const conditions = settled ? conditionsOf(settled, goal) : [unreadCondition];
     for (const change of changesIn(conditions)) write(writer.change(change, clock.now()));
     missing = unmetOf(conditions);
-    if (missing.length === 0) break;
+    return missing.length === 0;
+  };
+  while (isReached && needsConfirmation && !(await confirm())) {
     isReached = false;
     await pause(Math.max(0, Math.min(REPEAT_MS, remainingMs())), stopped);
     if (remainingMs() > 0 && !stopped.aborted) await watchUntilOver(remainingMs());

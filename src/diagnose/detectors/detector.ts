@@ -129,6 +129,12 @@ type DetectorFlags = {
   readonly isNetworkFault?: true;
   /** Nothing is known about the instances that the cause explains: they may work. */
   readonly hidesInstances?: true;
+  /** A line that the program's description names proves the fault, and says more than the errors around it. */
+  readonly isKnownLine?: true;
+  /** The finding says only that a service keeps logging errors. */
+  readonly isLogErrors?: true;
+  /** The first boot has failed, although all its units have succeeded. */
+  readonly failsBoot?: true;
   /** The finding is about a scheduled job, which has a row of its own. */
   readonly isAboutJob?: true;
   /** Whole nodes do not answer, which is the strongest evidence for a cause. */

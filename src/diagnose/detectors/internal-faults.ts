@@ -64,6 +64,7 @@ export const INTERNAL_FAULT_DETECTORS: readonly Detector[] = [
     condition:
       'A known log line or a process title shows a fault that leaves clients served, such as a failing WAL archive.',
     role: 'warning',
+    isKnownLine: true,
     detect: internalWarnings,
   },
   {

@@ -140,6 +140,7 @@ const describeErrors = (
 /** Reports one finding for each service whose healthy instances log new errors, the most likely cause first. */
 export const logErrors: Detector = {
   kind: LOG_ERRORS,
+  isLogErrors: true,
   title: 'New errors in a log',
   condition:
     'A service passes its checks, but keeps logging an error that it did not log before. That is an alarm if its usual lines of success stop or become rare with it, and is not reported while they go on. An error that it has logged since its start counts, too, if it has no health check, or if the error names another member. In the first half hour after a boot, every such error counts.',

@@ -45,6 +45,7 @@ export const USER_DATA_DETECTORS: readonly Detector[] = [
     title: 'User data ignored',
     condition:
       'cloud-init has skipped the user data of a new node, because they have a syntax error or lack a first line such as `#cloud-config`.',
+    failsBoot: true,
     detect: (cluster) =>
       skippedUserData(cluster, false).map((detection) => ({
         ...detection,

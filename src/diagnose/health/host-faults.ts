@@ -145,7 +145,7 @@ const BROKEN_MOUNT =
   /not connected|^Stale |^(?:Input\/output|(?:Remote )?I\/O) error|^Host is |connection|timed out|^No route|^No such device|needs cleaning/iu;
 
 /** The mounts that fail at once, hang, or are missing although /etc/fstab asks for them. */
-export const mountFaultsOf = (history: HostReadings | undefined, nowMs: number): readonly MountFault[] => {
+const mountFaultsOf = (history: HostReadings | undefined, nowMs: number): readonly MountFault[] => {
   if (history === undefined || !isFresh(history, nowMs)) return [];
   const { mountErrors = [], absentMounts = [] } = history.now;
   return [

@@ -179,7 +179,7 @@ const lineWithoutLinkedCause = (
   const isSymptomWithDetail = top.role === 'symptom' && Boolean(top.detail);
   if (unrelatedCause !== undefined) return { cause: unrelatedCause.summary, causeLabel: 'also' };
   if (isSymptomWithDetail) return { cause: top.detail, causeLabel: 'cause' };
-  if (top.kind === 'internal-warning' && top.log) return { cause: top.log, causeLabel: 'cause' };
+  if (detectorOf(top).isKnownLine && top.log) return { cause: top.log, causeLabel: 'cause' };
   return { cause: top.role === 'warning' ? nextFinding?.summary : top.detail };
 };
 

@@ -6,8 +6,8 @@
 import { errorLogOf } from '../../analyse/log-history/error-patterns.ts';
 import { reportsFailure } from '../../logs/error-line.ts';
 import { fileEntries, redactLogLine } from '../../logs/file-lines.ts';
-import { messageOf } from '../../logs/message.ts';
 import { templateOf } from '../../logs/line-kind.ts';
+import { messageOf } from '../../logs/message.ts';
 import { recordsOf } from '../../logs/records.ts';
 import type { JobFacts, JobOutput } from '../../model/job-schema.ts';
 import type { LogLine } from '../../model/observation.ts';

@@ -193,6 +193,7 @@ it("polls a node's failing checks at once after its first systemd snapshot", asy
     ['node02#backends'],
     ['node02#logErrors'],
     ['node02#traffic'],
+    ['node02#jobs'],
     ['iam@node02#health'],
   ]);
 });

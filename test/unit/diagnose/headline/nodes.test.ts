@@ -158,11 +158,11 @@ describe('a failed unit while all services are healthy', () => {
     );
   });
 
-  test('a failed unwatched unit raises no alert and does not delay a wait for a healthy cluster', () => {
+  test('a failed unwatched unit raises no alert, but a wait for a healthy cluster fails as status does', () => {
     const world = withFailedUnits(healthy, 'slurmctld.service');
     expect(raisesAlert(world)).toBe(false);
     const { outcome } = evaluateGoalIn(world, healthyGoal(world));
-    expect(outcome.kind).toBe('met');
+    expect(outcome.kind).toBe('not-yet');
   });
 
   test('a failed unit that is ignored by name or by pattern leaves the verdict ok', () => {

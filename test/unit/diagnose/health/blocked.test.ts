@@ -197,7 +197,10 @@ describe('a lost quorum', () => {
     const world = afterPolls(healthyWorld(), 3, (target, atMs) =>
       target.node === 'node01' ? undefined : failingProbe(atMs, 'tls-expired'),
     );
-    expect(evaluateWorld(world).causes[0]?.priority).toBe('doubtful-outage');
+    const { causes, services } = evaluateWorld(world);
+    expect(causes[0]?.kind).toBe('certificate-invalid');
+    // Only this host is known to refuse the certificates.
+    expect(services.get('chainfire')?.quorum?.status).toBe('unknown');
     expect(instanceStateIn(world, 'plasmavmc@node01').verdict).toBe('ok');
   });
 
