@@ -9,7 +9,6 @@ import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
 import { isContainer } from '../../model/containers.ts';
 import type { NameRequests } from '../../model/focus.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import type { RepeatingError } from '../../model/log.ts';
 import {
   instancesOn,
   isNodeUnreachable,
@@ -26,6 +25,7 @@ import { portsOf, serviceByName } from '../../model/topology/graph.ts';
 import { isLoopbackAddress } from '../../model/traffic.ts';
 import { isUp } from '../../model/unit-state.ts';
 import { mayHaveUnreachablePartner } from '../health/diagnostics.ts';
+import { type WeighedError, weighedErrors } from './lost-success.ts';
 import { DNS_PORT } from './waits.ts';
 
 const MAX_REQUESTED_NAMES = 4;
@@ -51,8 +51,8 @@ export const nameServerAt = (
 };
 
 /** The errors about lookups that the running units of a node repeat. A container has a resolver of its own. */
-const lookupErrorsOn = (node: NodeName, cluster: ClusterHealth): readonly RepeatingError[] =>
-  (cluster.facts.logErrors.get(node)?.errors ?? []).filter(
+const lookupErrorsOn = (node: NodeName, cluster: ClusterHealth): readonly WeighedError[] =>
+  weighedErrors(node, cluster).filter(
     ({ unit, text }) => LOOKUP_ERROR.test(text) && !isContainer(unit) && isUp(unitOn(cluster, node, unit)),
   );
 
@@ -108,7 +108,8 @@ const wrongLookups = (node: NodeName, names: NodeNames, isDnsSilent: boolean, cl
       return false;
     const logged = errors.filter(({ text }) => unresolvedNameIn(text) === name);
     // The unit's usual lines of success have stopped with this error, so the name has resolved until then.
-    if (logged.some(({ hasReplacedUsual }) => hasReplacedUsual)) return true;
+    // Older recordings say so with `hasReplacedUsual`.
+    if (logged.some((error) => error.lostLines !== undefined || error.hasReplacedUsual)) return true;
     const isNeeded = unit !== undefined || logged.some(({ isNew }) => isNew);
     if (isNeeded && (isDnsSilent || outcome === 'slow')) return true;
     const isUsed =

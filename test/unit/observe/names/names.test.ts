@@ -3,6 +3,7 @@
 import { describe, expect, it } from 'vitest';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import { unresolvedNameIn } from '../../../../src/logs/lookup-errors.ts';
+import type { LostSuccess } from '../../../../src/model/lost-success.ts';
 import type { Lookup, NameServer, NodeNames } from '../../../../src/model/names.ts';
 import type { Observation } from '../../../../src/model/observation.ts';
 import { namesCollector } from '../../../../src/observe/names/names-collector.ts';
@@ -31,13 +32,31 @@ const namesOn = (node: string, names: Partial<NodeNames>): Observation => ({
   response: { atMs: START_MS, sinceMs: START_MS, lookups: [], servers: [], ...names },
 });
 
-const logsLookupError = (more: object = {}): Observation => {
-  const text = 'could not translate host name "db" to address: Name or service not known';
-  const errors = [
-    { unit: 'app.service', text, priority: 3, sinceMs: START_MS, perMinute: 30, isNew: true, ...more },
-  ];
-  return { kind: 'logErrors', node: 'node01', response: { errors } };
+const FAILURE = {
+  text: 'could not translate host name "db" to address: Name or service not known',
+  priority: 3,
+  perMinute: 30,
 };
+const ERROR = { ...FAILURE, unit: 'app.service', sinceMs: START_MS, isNew: true };
+const LOST_WORK: LostSuccess = {
+  unit: 'app.service',
+  state: 'failing',
+  sinceMs: START_MS,
+  usual: { label: 'job done', perMinute: 30, perMinuteNow: 0, isLost: true },
+  failure: FAILURE,
+};
+const WORK_GOES_ON: LostSuccess = {
+  unit: 'app.service',
+  state: 'working',
+  sinceMs: START_MS,
+  harmlessErrors: [FAILURE.text],
+};
+
+const logsLookupError = (more: object = {}): Observation => ({
+  kind: 'logErrors',
+  node: 'node01',
+  response: { errors: [ERROR], ...more },
+});
 
 const nameFindings = (observations: readonly Observation[], setup: Setup = {}) =>
   smallCluster({ nodes: 3, ...setup, observations }).findings.filter(({ kind }) => kind === 'dns-failure');
@@ -51,6 +70,7 @@ it.each<[string, Partial<NodeNames>, Partial<NodeNames>, Observation[]]>([
   ['one of two name servers is silent', { servers: [WORKING, SILENT], hasAnswered: true }, {}, []],
   ['a name server ignores the test, but resolves', { servers: [SILENT], isReconfigured: true, lookups: [alias('found')] }, {}, []],
   ['a logged name has never existed', { servers: [WORKING], lookups: [database('missing')] }, { lookups: [database('missing')] }, [logsLookupError()]],
+  ['the work goes on beside a missing name', { servers: [WORKING], lookups: [database('missing')] }, {}, [logsLookupError({ lostSuccesses: [WORK_GOES_ON] })]],
   ['a name that was asked for comparison is gone', { servers: [WORKING], lookups: [database('missing', { wasFound: true })] }, {}, []],
 ])('there is no finding if %s', (_, first, second, more) => {
   expect(nameFindings([namesOn('node01', first), namesOn('node02', second), ...more])).toEqual([]);
@@ -63,7 +83,9 @@ it.each<[string, Partial<NodeNames>, Partial<NodeNames>, Observation[], string]>
   ['a name has resolved before', { lookups: [alias('missing', { wasFound: true })] }, {}, [], 'node03 does not resolve on node01.'],
   ['a configured name times out', { servers: [WORKING], lookups: [database('slow', { unit: 'app.service' })] }, {}, [], 'db does not resolve in time on node01.'],
   ['a logged name resolves on a peer', { lookups: [database('missing')] }, { lookups: [database('found')] }, [logsLookupError()], 'db does not resolve on node01.'],
-  ['the usual lines stop with the error', { lookups: [database('missing')] }, {}, [logsLookupError({ hasReplacedUsual: true })], 'db does not resolve on node01.'],
+  ['the usual lines stop with the error', { lookups: [database('missing')] }, {}, [logsLookupError({ lostSuccesses: [LOST_WORK] })], 'db does not resolve on node01.'],
+  ['only the lost work names the error', { lookups: [database('missing')] }, {}, [logsLookupError({ errors: [], lostSuccesses: [LOST_WORK] })], 'db does not resolve on node01.'],
+  ['an older recording says that the usual lines have stopped', { lookups: [database('missing')] }, {}, [logsLookupError({ errors: [{ ...ERROR, hasReplacedUsual: true }] })], 'db does not resolve on node01.'],
   ['the servers have answered before', { servers: [SILENT], hasAnswered: true }, {}, [], NO_DNS],
   ['resolv.conf was changed after the boot', { servers: [SILENT], isReconfigured: true }, {}, [], NO_DNS],
   ['the server answers a peer', { servers: [SILENT] }, { servers: [{ ...SILENT, answers: true }] }, [], NO_DNS],
