@@ -16,11 +16,14 @@ import {
 } from '../observe/poll/known-certificates.ts';
 import type { NodeCollector } from '../observe/poll/node-collector.ts';
 
-const passedResultSchema = z.custom<CertificateEntries[number][1]>(
+const resultSchema = z.custom<CertificateEntries[number][1]>(
   (value) =>
-    isJsonObject(value) && value.ok === true && isJsonObject(value.phases) && isJsonObject(value.certificate),
+    isJsonObject(value) &&
+    (value.ok === true || isJsonObject(value.failure)) &&
+    isJsonObject(value.phases) &&
+    isJsonObject(value.certificate),
 );
-const entriesSchema: z.ZodType<CertificateEntries> = z.array(z.tuple([z.string(), passedResultSchema]));
+const entriesSchema: z.ZodType<CertificateEntries> = z.array(z.tuple([z.string(), resultSchema]));
 const FORMAT = jsonFormat('certificates', entriesSchema, { maxKib: 16 * 1024 });
 
 export const knownCertificatesOf = (

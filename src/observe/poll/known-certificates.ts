@@ -11,13 +11,15 @@ import type { Service } from '../../model/topology.ts';
 
 /** Some programs load a changed file by themselves, so a certificate is read again after this time, ms. */
 const REREAD_MS = 120_000;
-/** The same for a server that wants a client certificate. It logs each handshake that it rejects. */
-const REREAD_REJECTING_MS = 3_600_000;
+/**
+ * A server that wants a client certificate logs each handshake that it rejects. Its certificate is read again only while
+ * it is invalid, and after this time, ms.
+ */
+const REREAD_REJECTING_MS = 60_000;
 /** A server may still present its old certificate for this long after systemd has reported its reload, ms. */
 const RELOAD_MS = 1500;
 
-type PassedResult = ProbeResult & { readonly ok: true };
-export type CertificateEntries = readonly (readonly [key: string, result: PassedResult])[];
+export type CertificateEntries = readonly (readonly [key: string, result: ProbeResult])[];
 
 /** Keeps the handshakes that a server has logged between runs, so that each `plasmatop status` does not add a line. */
 type CertificateStore = {
@@ -43,15 +45,21 @@ export const mayBeRejected = (result: ProbeResult | undefined): boolean =>
   result?.certificate?.wantsClientCertificate === true;
 
 export const createKnownCertificates = ({ clock, openStore, serviceOf, unchangedMs }: Options) => {
-  let opened: { readonly store: CertificateStore; readonly results: Map<string, PassedResult> } | undefined;
+  let opened: { readonly store: CertificateStore; readonly results: Map<string, ProbeResult> } | undefined;
   const open = () => {
     const store = opened?.store ?? openStore();
     opened ??= { store, results: new Map(store.value) };
     return opened;
   };
 
-  const maxAgeMs = (target: CheckTarget, result: PassedResult, portCheckMs: number): number => {
-    if (mayBeRejected(result)) return REREAD_REJECTING_MS;
+  /** Whether the dates of the certificate still give this result, and no renewed one is to be looked for. */
+  const stillHolds = (result: ProbeResult): boolean =>
+    result.certificate !== undefined &&
+    isCurrentAt(result.certificate, clock.now()) === result.ok &&
+    (result.ok || clock.now() - result.atMs < REREAD_REJECTING_MS);
+
+  const maxAgeMs = (target: CheckTarget, result: ProbeResult, portCheckMs: number): number => {
+    if (mayBeRejected(result)) return Infinity;
     const service = serviceOf(target);
     return service && !areDatesChecksAuxiliary(service) ? portCheckMs : REREAD_MS;
   };
@@ -61,24 +69,21 @@ export const createKnownCertificates = ({ clock, openStore, serviceOf, unchanged
      * Returns the last result of the check, unless a handshake is due. `portCheckMs` is the time between the connections
      * of a check that also stands for an open port.
      */
-    recall: (target: CheckTarget, portCheckMs: number): PassedResult | undefined => {
+    recall: (target: CheckTarget, portCheckMs: number): ProbeResult | undefined => {
       const result = open().results.get(keyOf(target));
-      if (result?.certificate === undefined || !isCurrentAt(result.certificate, clock.now()))
-        return undefined;
+      if (result === undefined || !stillHolds(result)) return undefined;
       const ageMs = clock.now() - result.atMs;
       const isOfThisRun = ageMs + RELOAD_MS <= (unchangedMs(target) ?? Infinity);
       return isOfThisRun && ageMs >= 0 && ageMs < maxAgeMs(target, result, portCheckMs) ? result : undefined;
     },
-    /** Notes the result of a handshake. After a failure, each poll makes another. */
+    /** Notes the result of a handshake. After a failure, each poll makes another, unless the server logs them. */
     remember: (target: CheckTarget, result: ProbeResult): void => {
       const { store, results } = open();
       const previous = results.get(keyOf(target));
-      if (result.ok) results.set(keyOf(target), result);
+      if (result.ok || mayBeRejected(result)) results.set(keyOf(target), result);
       else results.delete(keyOf(target));
-      if (!mayBeRejected(previous) && !(result.ok && mayBeRejected(result))) return;
-      store.save(
-        [...results].filter(([, one]) => mayBeRejected(one) && clock.now() - one.atMs < REREAD_REJECTING_MS),
-      );
+      if (!mayBeRejected(previous) && !mayBeRejected(result)) return;
+      store.save([...results].filter(([, one]) => mayBeRejected(one) && stillHolds(one)));
     },
   };
 };

@@ -142,7 +142,7 @@ export const withPassivePortChecks = ({
   const listingLimitMs = (target: CheckTarget): number =>
     isSensitive?.(target) ? TIMEOUT_MS : (target.spec.slowMs ?? DEFAULT_SLOW_MS);
 
-  /** Repeats the result of the last handshake while that is valid and the port listens. */
+  /** Repeats the result of the last handshake while that holds and the port listens. */
   const checkDates: Prober['probe'] = async (target, signal) => {
     const recall = () => certificates?.recall(target, isSensitive?.(target) ? Infinity : periodOf(target, 0));
     const atMs = clock.now();
@@ -153,6 +153,7 @@ export const withPassivePortChecks = ({
     const isListed = listing?.kind === 'value' && listenAddressesOf(listing.value, target.port) !== '';
     // A snapshot that has arrived meanwhile may show a restart.
     const lastResult = isListed && recall();
+    if (lastResult && !lastResult.ok) return { ...lastResult, atMs };
     if (lastResult) return { ...lastResult, atMs, response: { kind: 'tcp', isListed: true } };
     const result = await connect(target, signal);
     if (!signal.aborted) certificates?.remember(target, result);

@@ -101,7 +101,10 @@ describe('the result of a handshake', () => {
 
   /** Remembers one handshake. `isRecalled` asks after some minutes, in the same run of plasmatop or in a new one. */
   const rememberHandshake = async (options: TlsOptions, lifetimeMs = DAY_MS) => {
-    const issued = await privateCa.issue({ notAfter: new Date(Date.now() + lifetimeMs) });
+    const issued = await privateCa.issue({
+      notBefore: new Date(0),
+      notAfter: new Date(Date.now() + lifetimeMs),
+    });
     const { target, result } = await pollServer({ ...options, ...issued } as TlsOptions & typeof issued);
     const state = { ageMs: 0, unchangedMs: DAY_MS, stored: [] as CertificateEntries };
     const open = () =>
@@ -125,9 +128,25 @@ describe('the result of a handshake', () => {
     expect([isRecalled(1, { unchangedMs: 5000 }), isRecalled(1, { isNewRun: true })]).toEqual([false, false]);
   });
 
-  it('is used for an hour, also in another run, if the server may log the handshake as rejected', async () => {
+  it('is used until a reload, also in another run, if the server may log the handshake as rejected', async () => {
     const isRecalled = await rememberHandshake({ requestCert: true });
-    expect([isRecalled(59), isRecalled(59, { isNewRun: true }), isRecalled(61)]).toEqual([true, true, false]);
+    expect([isRecalled(600), isRecalled(600, { isNewRun: true })]).toEqual([true, true]);
+    expect(isRecalled(600, { unchangedMs: 5000 })).toBe(false);
+  });
+
+  it('is used for a minute, or until a reload, if such a server has an expired certificate', async () => {
+    const isRecalled = await rememberHandshake({ requestCert: true }, -DAY_MS);
+    expect([isRecalled(0.9), isRecalled(0.9, { isNewRun: true }), isRecalled(1)]).toEqual([
+      true,
+      true,
+      false,
+    ]);
+    expect(isRecalled(0.5, { unchangedMs: 5000 })).toBe(false);
+  });
+
+  it('is not used if any other server has an expired certificate', async () => {
+    const isRecalled = await rememberHandshake({}, -DAY_MS);
+    expect(isRecalled(0)).toBe(false);
   });
 
   it('is not used once the certificate has expired', async () => {

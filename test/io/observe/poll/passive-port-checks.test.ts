@@ -8,10 +8,12 @@ import { probeTargetOf } from '../../../../src/discovery/chosen-check.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import { createProber } from '../../../../src/observe/checks/prober.ts';
 import { RENEW_MS } from '../../../../src/observe/checks/renewal.ts';
+import { createKnownCertificates } from '../../../../src/observe/poll/known-certificates.ts';
 import { withPassivePortChecks } from '../../../../src/observe/poll/passive-port-checks.ts';
 import { createServers } from '../../../helpers/servers.ts';
 import { openSshPool } from '../../../helpers/ssh-pool.ts';
 import { finishCommand, type SshServerOptions, startSshServer } from '../../../helpers/ssh-server.ts';
+import { createTestCa } from '../../../helpers/tls.ts';
 import { missingToolReason } from '../../../helpers/tool.ts';
 
 /** Sets up a TCP check of a local port, and polls it five times. */
@@ -98,3 +100,37 @@ describe.skipIf(missingToolReason('ss') !== undefined)('a plain TCP check', () =
     expect((await pollFiveTimes({}, 2000)).connectCount()).toBe(5);
   });
 });
+
+it.skipIf(missingToolReason('ss') !== undefined)(
+  'an expired server that wants a client certificate fails each poll, but gets one handshake a minute',
+  async () => {
+    const servers = createServers();
+    onTestFinished(() => servers.closeAll());
+    const expired = await (await createTestCa()).issue({ notBefore: new Date(0), notAfter: new Date(1000) });
+    const { port } = await servers.tls({ ...expired, requestCert: true }, (socket) => socket.resume());
+    const ssh = await startSshServer({});
+    onTestFinished(ssh.close);
+    const { connection } = openSshPool(ssh.configFile);
+    await connection.run(['true'], { timeoutMs: 30_000 });
+    let nowMs = Date.now();
+    const clock = { ...systemClock, now: () => nowMs };
+    const prober = createProber({ tls: { insecure: false }, timeoutMs: 30_000, clock, random: Math.random });
+    const handshake = vi.fn(prober.probe);
+    const certificates = createKnownCertificates({
+      clock,
+      openStore: () => ({ save: () => undefined }),
+      serviceOf: () => undefined,
+      unchangedMs: () => undefined,
+    });
+    const options = { probe: handshake, connection: () => connection, intervalMs: 2000, clock, certificates };
+    const probe = withPassivePortChecks(options);
+    const check = { id: 'tls', kind: 'tcp', port, tls: true, onlyDates: true } as const;
+    const target = probeTargetOf('etcd', { node: 'node01', host: '127.0.0.1' }, check);
+    for (let polls = 0; polls < 5; polls += 1, nowMs += 20_000)
+      expect(await probe(target, new AbortController().signal)).toMatchObject({
+        atMs: nowMs,
+        failure: { kind: 'tls-expired' },
+      });
+    expect(handshake).toHaveBeenCalledTimes(2);
+  },
+);
