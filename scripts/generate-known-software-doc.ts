@@ -185,7 +185,12 @@ const checkItems = (software: KnownSoftware): readonly string[] => {
 const titlesText = ({ titles }: KnownSoftware): string | undefined => {
   if (titles === undefined) return undefined;
   // The last rule of a kind has the most general text.
-  const faults = new Map(titles.faults.map(({ kind, message }) => [kind, message.replace(' ({match})', '')]));
+  const faults = new Map(
+    titles.faults.map(({ kind, message, afterSeconds }) => [
+      kind,
+      message.replace(' ({match})', '') + (afterSeconds === undefined ? '' : ` (${afterSeconds} seconds)`),
+    ]),
+  );
   const roles = titles.roles === undefined ? '' : 'The titles give the role of the server. ';
   return `${roles}The service is unhealthy once the titles have shown for 10 seconds that ${either([...faults.values()])}.`;
 };

@@ -98,10 +98,12 @@ const isOfRun = (match: Match | undefined, { startMs, skewMs }: Run): match is M
   match !== undefined && match.line.atMs - skewMs >= startMs - START_TOLERANCE_MS;
 
 const faultOf = (rule: FaultRule, matches: Matches, run: Run): InternalFault | readonly [] => {
-  const { has, until: _until, untilTitle: _untilTitle, lasts: _lasts, ...fault } = rule;
+  const { has, until: _until, untilTitle: _untilTitle, lasts: _lasts, afterSeconds, ...fault } = rule;
   const match = matches.get(has);
   if (!isOfRun(match, run) || hasEnded(rule, matches, run.nowMs + run.skewMs)) return [];
-  return { ...fault, sinceMs: match.firstMs - run.skewMs, log: redactLogLine(match.line).text };
+  const sinceMs = match.firstMs - run.skewMs;
+  if (afterSeconds !== undefined && run.nowMs - sinceMs < 1000 * afterSeconds) return [];
+  return { ...fault, sinceMs, log: redactLogLine(match.line).text };
 };
 
 const replicaLogOf = (rules: NonNullable<LineRules['replica']>, matches: Matches, run: Run): ReplicaLog => {

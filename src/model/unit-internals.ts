@@ -61,6 +61,8 @@ export const titleRulesBlock = ({ text, shortName, block }: ValueSchemas, patter
          * `anybody`: that, or a second process matches `has`.
          */
         blocks: z.enum(['callers', 'anybody']).exactOptional(),
+        /** The rule must hold for this long, in place of the usual time. A first reading does not wait for it. */
+        afterSeconds: z.number().positive().exactOptional(),
         ...faultKeys(text),
       }),
     ),

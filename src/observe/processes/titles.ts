@@ -5,7 +5,7 @@
  *
  * A fault rule matches if some title matches its pattern `has`, some title matches `with` (the companion), and none
  * matches `excludes`. A rule with `blocks` also needs evidence of harm. The first rule that has matched for
- * `LASTING_MS` gives the unit's fault.
+ * `LASTING_MS`, or for its `afterSeconds`, gives the unit's fault.
  */
 
 import { pause } from '../../lib/pause.ts';
@@ -124,7 +124,14 @@ const matchFaultRules = (
   track: (pattern: string) => readonly TimedMatch[],
 ) =>
   rules.faults.flatMap(
-    ({ has: pattern, with: companionPattern, excludes: excludingPattern, blocks, ...fault }) => {
+    ({
+      has: pattern,
+      with: companionPattern,
+      excludes: excludingPattern,
+      blocks,
+      afterSeconds,
+      ...fault
+    }) => {
       if (excludingPattern !== undefined && matchTitles(processes, excludingPattern).length > 0) return [];
       const [match, secondMatch] = track(pattern);
       if (match === undefined) return [];
@@ -133,7 +140,8 @@ const matchFaultRules = (
       const isHarmful =
         blocks === undefined || delaysRequests || (blocks === 'anybody' && secondMatch !== undefined);
       if (companion === undefined || !isHarmful) return [];
-      return { fault, match, companion, sinceMs: Math.max(match.sinceMs, companion.sinceMs) };
+      const lastingMs = afterSeconds === undefined ? LASTING_MS : 1000 * afterSeconds;
+      return { fault, match, companion, lastingMs, sinceMs: Math.max(match.sinceMs, companion.sinceMs) };
     },
   );
 
@@ -144,8 +152,8 @@ const lastingFault = (
   nowMs: number,
 ): InternalFault | undefined => {
   // A known fault continues while sessions time out and others take their place.
-  const candidate = candidates.find(({ fault, sinceMs }) =>
-    fault.kind === previousFault?.kind ? nowMs > sinceMs : nowMs - sinceMs >= LASTING_MS,
+  const candidate = candidates.find(({ fault, sinceMs, lastingMs }) =>
+    fault.kind === previousFault?.kind ? nowMs > sinceMs : nowMs - sinceMs >= lastingMs,
   );
   if (candidate === undefined) return undefined;
   const { fault, match, companion, sinceMs } = candidate;
@@ -189,7 +197,7 @@ const withReplayProcesses = (
 
 /**
  * Updates `state` from one listing. `isMatched`: a rule matches now. `isPending`: a match or a backlog is too recent to
- * count yet.
+ * count yet, but may do so within `LASTING_MS`.
  */
 const applyRules = (
   watchedUnits: readonly WatchedUnit[],
@@ -234,15 +242,14 @@ const applyRules = (
     };
     // A warning may stand for weeks, and its end is not urgent.
     const isMatched = candidates.some((candidate) => !(candidate.fault.warning && fault));
-    return { reading, isMatched };
+    const isPending = fault === undefined && candidates.some(({ lastingMs }) => lastingMs <= LASTING_MS);
+    return { reading, isMatched, isPending };
   });
   state.matchedSince = matchedSince;
   state.readings = results.map(({ reading }) => reading);
   return {
     isMatched: results.some(({ isMatched }) => isMatched),
-    isPending: results.some(
-      ({ isMatched, reading }) => (isMatched && reading.fault === undefined) || hasNewBacklog(reading, nowMs),
-    ),
+    isPending: results.some(({ isPending, reading }) => isPending || hasNewBacklog(reading, nowMs)),
   };
 };
 

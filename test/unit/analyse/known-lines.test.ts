@@ -1,5 +1,5 @@
 /**
- * Tests what the lines that `known/` names mean for a cluster. The logs are those of a real PostgreSQL 17 and Redis 8.
+ * Tests what the lines that `known/` names mean for a cluster. The logs are those of PostgreSQL 15 and 17, and Redis 8.
  * They are moved in time, so that their last line was written a moment ago.
  */
 import { readFileSync } from 'node:fs';
@@ -148,5 +148,28 @@ describe('a promotion in the log', () => {
     ['the log names a primary that is not watched', primary, cutOffFrom('10.9.9.9')],
   ])('proves nothing if %s', (_, ...members) => {
     expect(rivalsOf(...members)).toEqual([]);
+  });
+});
+
+describe('a logged wait of the replay for a query', () => {
+  const finished = logOf('postgresql-conflict');
+  const waiting = finished.slice(
+    0,
+    finished.findIndex((line) => line.includes('finished waiting')),
+  );
+  const causesWith = (replica: Member) =>
+    evaluate(POSTGRESQL, { role: 'leader' }, { role: 'follower', ...replica }).causes.map(
+      ({ summary }) => summary,
+    );
+
+  test('is a fault at first sight once it has outlasted the default delay', () => {
+    expect(causesWith({ log: waiting, agoMs: 40_000 })).toEqual([
+      expect.stringContaining('waits for a query'),
+    ]);
+  });
+
+  test('is no fault before that, or after its end', () => {
+    expect(causesWith({ log: waiting, agoMs: 30_000 })).toEqual([]);
+    expect(causesWith({ log: finished, agoMs: 40_000 })).toEqual([]);
   });
 });

@@ -58,6 +58,7 @@ test('derives the roles of a healthy primary and standby, and reads process titl
       unit: 'postgresql@17-sb.service',
       invocation: 'a1',
       role: 'follower',
+      endedFaults: ['replay-wait'],
       positions: {
         atMs: 52_000,
         replay: { received: 50_470_552, segment: '000000010000000000000003', segmentBytes: 16 * 1024 ** 2 },
@@ -185,4 +186,29 @@ test("dates the promotion of Patroni's primary by the age of its WAL writer", as
   const read = collectorOn(titlesCollector, { run }, { topology: patroni, clock });
   const snapshot = { atMs: 0, units: [makeUnit('patroni')] };
   expect(await read({ snapshot, cluster: AFTER_FIRST_READING })).toMatchObject([{ primarySinceMs: 87_000 }]);
+});
+
+const REPLAY_WAIT = processListing('healthy').replace(/recovering \w{24}/u, '$& waiting');
+
+test('a replay that waits for a query is a fault only after PostgreSQL would have cancelled the query', async () => {
+  const { pollFor } = setUpCollector();
+  expect((await pollFor(34, REPLAY_WAIT))[1]?.fault).toBeUndefined();
+  expect((await pollFor(4, REPLAY_WAIT))[1]?.fault?.kind).toBe('replay-wait');
+});
+
+test('the first reading does not wait for a replay that waits for a query', async () => {
+  const { node, read } = setUpCollector();
+  node.stdout = REPLAY_WAIT;
+  await read({ snapshot: { atMs: 0, units: topology.services.map(({ unit }) => makeUnit(unit)) } });
+  expect(node.commands).toBe(1);
+});
+
+test('Patroni has the same rules for a replay that waits as plain PostgreSQL', () => {
+  const rulesOf = (name: string) => {
+    const { titles, logLines } = knownSoftwareNamed(name);
+    return [...(titles?.faults ?? []), ...(logLines?.faults ?? [])].filter(
+      ({ kind }) => kind === 'replay-wait',
+    );
+  };
+  expect(rulesOf('patroni')).toEqual(rulesOf('postgresql'));
 });
