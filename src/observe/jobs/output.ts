@@ -3,60 +3,17 @@
  * once after each run. Times are by the node's clock.
  */
 
-import { errorLogOf } from '../../analyse/log-history/error-patterns.ts';
-import { reportsFailure } from '../../logs/error-line.ts';
-import { fileEntries, redactLogLine } from '../../logs/file-lines.ts';
-import { messageOf } from '../../logs/message.ts';
-import { templateOf } from '../../logs/line-kind.ts';
-import { recordsOf } from '../../logs/records.ts';
+import { fileEntries } from '../../logs/file-lines.ts';
 import type { JobFacts, JobOutput } from '../../model/job-schema.ts';
 import type { LogLine } from '../../model/observation.ts';
 import type { NodeShell } from '../collect/shell.ts';
 import { endsOf, type FileRange, type LogFile, rangesToRead, readContents } from '../files/follow.ts';
 import { ANY_DAYS, isSafePath, type ListedFile, listCommand, runListing } from '../files/listing.ts';
+import { errorOfRun, JITTER_MS, ROUNDING_MS } from './run-error.ts';
 
 const MAX_FILES = 20;
 const FIRST_READING_BYTES = 32 * 1024;
 const MAX_LINES = 300;
-/** A time in a log may lack its fraction of a second, ms. */
-const ROUNDING_MS = 1000;
-/** An error that comes this much earlier or later in another run is still in the same place, ms. */
-const JITTER_MS = 30_000;
-/** A program may follow its error with this many lines of advice. */
-const LINES_AFTER_ERROR = 3;
-const SUCCESS = /\b(?:ok|done|success\w*|succeeded|finished|complete\w*|saved)\b/iu;
-
-/** The error with which the output ends. A line that runs without the error also have shows that the job went on. */
-const finalError = (lines: readonly LogLine[]): LogLine | undefined => {
-  const records = recordsOf(lines);
-  const errorIndex = records.findLastIndex(reportsFailure);
-  const error = records[errorIndex];
-  const following = records.slice(errorIndex + 1);
-  if (error === undefined || following.length > LINES_AFTER_ERROR) return undefined;
-  const templates = records.map(({ text }) => templateOf(text));
-  const earlier = templates.slice(0, templates.indexOf(templateOf(error.text)));
-  return following.some(({ text }) => SUCCESS.test(text) || earlier.includes(templateOf(text)))
-    ? undefined
-    : error;
-};
-
-/**
- * The message of an error that the run between these times has logged, if the log's first run did not have it or if
- * the output ends with it. Lines without a date all have the time of the last write, so only the second rule applies.
- */
-export const errorOfRun = (
-  lines: readonly LogLine[],
-  startMs: number,
-  untilMs = Infinity,
-): string | undefined => {
-  const isOfRun = (atMs: number): boolean => atMs >= startMs - ROUNDING_MS && atMs < untilMs;
-  const logStartMs = lines[0]?.atMs ?? 0;
-  const newError = errorLogOf(lines).errors.find(
-    ({ firstMs, lastMs }) => isOfRun(lastMs) && firstMs - logStartMs > lastMs - startMs + JITTER_MS,
-  );
-  const final = finalError(lines);
-  return newError?.text ?? (final && isOfRun(final.atMs) ? messageOf(redactLogLine(final).text) : undefined);
-};
 
 type KnownFile = Pick<ListedFile, 'id' | 'bytes' | 'writtenMs'> & { readonly lines: readonly LogLine[] };
 
@@ -144,7 +101,9 @@ const outputOf = (job: JobFacts, jobs: readonly JobFacts[], { files }: OutputCac
       ? lastEndedMs(other) - ROUNDING_MS
       : [],
   );
-  const error = startMs > 0 ? errorOfRun(file.lines, startMs, Math.min(...laterStarts)) : undefined;
+  const isOk = job.runs.some(({ atMs, outcome }) => atMs === startMs && outcome === 'ok');
+  const untilMs = Math.min(...laterStarts);
+  const error = startMs > 0 ? errorOfRun(file.lines, { startMs, untilMs, isOk }) : undefined;
   return { path, ...(error && { error }) };
 };
 

@@ -10,7 +10,7 @@ import {
   parseCrontab,
   rangeErrorOf,
 } from '../../../../src/observe/jobs/crontab.ts';
-import { errorOfRun } from '../../../../src/observe/jobs/output.ts';
+import { errorOfRun } from '../../../../src/observe/jobs/run-error.ts';
 
 it('finds a command in the log, where cron has escaped it and cut off its input', () => {
   const [entry] = parseCrontab('/etc/cron.d/x', [String.raw`* * * * * root date +\%F "${'é'}" % stdin text`]);
@@ -58,14 +58,14 @@ it('tells a test of the day from a test of the installation', () => {
 
 describe('the error of the last run', () => {
   const startMs = Date.parse('2027-01-10T03:00:01Z');
-  const errorIn = (texts: readonly string[], writtenMs = startMs + 5000) => {
+  const errorIn = (texts: readonly string[], writtenMs = startMs + 5000, isOk = false) => {
     const entries = fileEntries(
       { path: '/var/log/x.log', unit: 'cron.service', writtenMs, zone: '+0000' },
       texts,
     );
     return errorOfRun(
       entries.map(({ line }) => line),
-      startMs,
+      { startMs, isOk },
     );
   };
   const ERROR = "cp: cannot create regular file '/srv/exports/hosts.csv': No such file or directory";
@@ -88,6 +88,35 @@ describe('the error of the last run', () => {
     expect(errorIn([...run('08'), ...run('09'), ...run('10', ERROR)])).toBe(ERROR);
     expect(errorIn([...run('08'), ...run('09', ERROR), ...run('10', ERROR)])).toBe(ERROR);
     expect(errorIn([...run('08', ERROR), ...run('09', ERROR), ...run('10', ERROR)])).toBeUndefined();
+  });
+
+  it.each([
+    'Deleted 12 expired sessions',
+    'Dropped 2 old partitions',
+    'Checked 40 files, 0 missing',
+    'Cleaned up failed jobs table',
+  ])('is not "%s", even in a new log', (text) => {
+    expect([errorIn([text]), errorIn([text, text])]).toEqual([undefined, undefined]);
+  });
+
+  it('needs more than words if earlier runs had it too, or if the run has succeeded', () => {
+    const text = 'found 3 invalid addresses';
+    expect(errorIn(['exported 1 host', text])).toBe(text);
+    expect(errorIn([text, text])).toBeUndefined();
+    expect(errorIn(['exported 1 host', text], undefined, true)).toBeUndefined();
+    expect(errorIn([...run('08'), ...run('09'), ...run('10', text)], undefined, true)).toBeUndefined();
+    expect(errorIn([ERROR], undefined, true)).toBe(ERROR);
+    const withLevel = [...run('08'), ...run('09'), ...run('10', 'ERROR upload incomplete')];
+    expect(errorIn(withLevel, undefined, true)).toContain('upload incomplete');
+  });
+
+  it.each([
+    '/bin/sh: 1: restic: not found',
+    'pg_dump: error: database "shop" does not exist',
+    'ERROR no snapshot',
+    'Backup failed',
+  ])('is "%s" in every run that has it', (text) => {
+    expect(errorIn([text, text])).toBeDefined();
   });
 
   it('is not a summary without errors', () => {

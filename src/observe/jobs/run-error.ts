@@ -1,0 +1,81 @@
+/** Finds the error of a job's last run in the lines of its output file. Times are by the node's clock. Pure. */
+
+import { errorLogOf } from '../../analyse/log-history/error-patterns.ts';
+import { reportsFailure, severityOf } from '../../logs/error-line.ts';
+import { redactLogLine } from '../../logs/file-lines.ts';
+import { templateOf } from '../../logs/line-kind.ts';
+import { ERROR, INFO } from '../../logs/log-types.ts';
+import { messageOf } from '../../logs/message.ts';
+import { recordsOf } from '../../logs/records.ts';
+import type { LogLine } from '../../model/observation.ts';
+
+/** A time in a log may lack its fraction of a second, ms. */
+export const ROUNDING_MS = 1000;
+/** An error that comes this much earlier or later in another run is still in the same place, ms. */
+export const JITTER_MS = 30_000;
+/** A program may follow its error with this many lines of advice. */
+const LINES_AFTER_ERROR = 3;
+const SUCCESS = /\b(?:ok|done|success\w*|succeeded|finished|complete\w*|saved)\b/iu;
+
+/** The common texts of strerror(3) and gai_strerror(3). */
+const STRERROR =
+  /\b(?:no such (?:file or directory|device)|permission denied|operation not (?:permitted|supported)|no space left on device|disk quota exceeded|read-only file system|input\/output error|(?:is|not) a directory|file too large|too many open files|cannot allocate memory|device or resource busy|stale file handle|transport endpoint is not connected|connection (?:refused|timed out)|no route to host|network is unreachable|host is down|name or service not known|temporary failure in name resolution)\b/iu;
+/** The level after a program's name, as in `pg_dump: error:` and `rsync error:`, or a shell's missing command. */
+const TOOL_ERROR = /^\S{1,100} (?:error|fatal): |: (?:command )?not found$/iu;
+/** The line says that the work itself has failed, and does not count or name failed items. */
+const ADMISSION = /^failed to |[a-z:] failed(?:[.!]?$|: | with | to )|\bexiting with failure\b/iu;
+/** A job that tidies up names what it has found: "Deleted 12 expired sessions". */
+const TIDYING = /^(?:checked|cleaned|cleared|deleted|dropped|pruned|purged|removed)\b/iu;
+
+/** Whether more than its choice of words makes the line an error. */
+const isDefinite = (text: string): boolean =>
+  severityOf({ text, priority: INFO }) <= ERROR || STRERROR.test(text) || TOOL_ERROR.test(messageOf(text));
+
+/** Whether a line with the words of an error counts as one. `isExcused`: there is a reason to doubt mere words. */
+const counts = (text: string, isExcused: boolean): boolean =>
+  isDefinite(text) || !(isExcused || (TIDYING.test(messageOf(text)) && !ADMISSION.test(text)));
+
+/** The error with which the output ends. A line that runs without the error also have shows that the job went on. */
+const finalError = (lines: readonly LogLine[], isOk: boolean): LogLine | undefined => {
+  const records = recordsOf(lines);
+  const templates = records.map(({ text }) => templateOf(text));
+  const errorIndex = records.findLastIndex((record, index) => {
+    const isUsual = templates.indexOf(templateOf(record.text)) < index && !ADMISSION.test(record.text);
+    return reportsFailure(record) && counts(record.text, isOk || isUsual);
+  });
+  const error = records[errorIndex];
+  const following = records.slice(errorIndex + 1);
+  if (error === undefined || following.length > LINES_AFTER_ERROR) return undefined;
+  const earlier = templates.slice(0, templates.indexOf(templateOf(error.text)));
+  return following.some(({ text }) => SUCCESS.test(text) || earlier.includes(templateOf(text)))
+    ? undefined
+    : error;
+};
+
+/** `isOk`: cron has logged that the run has succeeded. */
+type Run = { readonly startMs: number; readonly untilMs?: number; readonly isOk?: boolean };
+
+/**
+ * The message of an error that the run has logged, if the log's first run did not have it or if the output ends with
+ * it. Lines without a date all have the time of the last write, so only the second rule applies.
+ */
+export const errorOfRun = (
+  lines: readonly LogLine[],
+  { startMs, untilMs = Infinity, isOk = false }: Run,
+): string | undefined => {
+  const isOfRun = (atMs: number): boolean => atMs >= startMs - ROUNDING_MS && atMs < untilMs;
+  const logStartMs = lines[0]?.atMs ?? 0;
+  const isNew = (firstMs: number, lastMs: number): boolean =>
+    firstMs - logStartMs > lastMs - startMs + JITTER_MS;
+  // The text of a kind lacks its level.
+  const hasLevel = (text: string): boolean =>
+    lines.some(
+      (line) => isOfRun(line.atMs) && isDefinite(line.text) && messageOf(redactLogLine(line).text) === text,
+    );
+  const newError = errorLogOf(lines).errors.find(
+    ({ text, firstMs, lastMs }) =>
+      isOfRun(lastMs) && isNew(firstMs, lastMs) && (counts(text, isOk) || hasLevel(text)),
+  );
+  const final = finalError(lines, isOk);
+  return newError?.text ?? (final && isOfRun(final.atMs) ? messageOf(redactLogLine(final).text) : undefined);
+};
