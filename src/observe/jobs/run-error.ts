@@ -4,6 +4,7 @@ import { errorLogOf } from '../../analyse/log-history/error-patterns.ts';
 import { reportsFailure, severityOf } from '../../logs/error-line.ts';
 import { redactLogLine } from '../../logs/file-lines.ts';
 import { templateOf } from '../../logs/line-kind.ts';
+import { outcomeOf } from '../../logs/line-outcome.ts';
 import { ERROR, INFO } from '../../logs/log-types.ts';
 import { messageOf } from '../../logs/message.ts';
 import { recordsOf } from '../../logs/records.ts';
@@ -15,7 +16,8 @@ export const ROUNDING_MS = 1000;
 export const JITTER_MS = 30_000;
 /** A program may follow its error with this many lines of advice. */
 const LINES_AFTER_ERROR = 3;
-const SUCCESS = /\b(?:ok|done|success\w*|succeeded|finished|complete\w*|saved)\b/iu;
+/** A script prints such a line at its end, whether or not its commands have succeeded. */
+const CLOSING = /\b(?:ok|done|success\w{0,5}|succeeded|finished|completed?|end(?:ed)?)\b/iu;
 
 /** The common texts of strerror(3) and gai_strerror(3). */
 const STRERROR =
@@ -35,7 +37,33 @@ const isDefinite = (text: string): boolean =>
 const counts = (text: string, isExcused: boolean): boolean =>
   isDefinite(text) || !(isExcused || (TIDYING.test(messageOf(text)) && !ADMISSION.test(text)));
 
-/** The error with which the output ends. A line that runs without the error also have shows that the job went on. */
+const isSuccess = (line: LogLine): boolean => outcomeOf(line, false) === 'success';
+
+/** Whether the lines after the error at `index` show that a later run went well, or that the error is routine. */
+const isOver = (records: readonly LogLine[], templates: readonly string[], index: number): boolean => {
+  const [error = '', ...followingKinds] = templates.slice(index);
+  const following = records.slice(index + 1);
+  const firstIndex = templates.indexOf(error);
+  const usualKinds = templates.slice(0, firstIndex);
+  const isUsual = ({ text }: LogLine): boolean => usualKinds.includes(templateOf(text));
+  const lastKind = templates.at(-1);
+  const countOfLast = (kinds: readonly string[]): number => kinds.filter((kind) => kind === lastKind).length;
+  // A run has only one first line and one last line.
+  const hasLaterRun =
+    countOfLast(followingKinds) > 1 ||
+    followingKinds.some((kind) => kind === usualKinds[0] && kind !== lastKind);
+  const hasUsualResult = following.some(
+    (line) => isUsual(line) && isSuccess(line) && !CLOSING.test(line.text),
+  );
+  if (hasLaterRun || hasUsualResult) return true;
+  if (firstIndex === index) return false;
+  // Whole runs went without the error, and the last line has followed it before. So that line proves nothing.
+  const sincePrevious = templates.slice(templates.lastIndexOf(error, index - 1), index);
+  if (countOfLast(usualKinds) > 1 && countOfLast(sincePrevious) === 1) return false;
+  return following.some((line) => isSuccess(line) || isUsual(line));
+};
+
+/** The error with which the output ends, apart from a few lines of advice or a script's closing line. */
 const finalError = (lines: readonly LogLine[], isOk: boolean): LogLine | undefined => {
   const records = recordsOf(lines);
   const templates = records.map(({ text }) => templateOf(text));
@@ -43,13 +71,8 @@ const finalError = (lines: readonly LogLine[], isOk: boolean): LogLine | undefin
     const isUsual = templates.indexOf(templateOf(record.text)) < index && !ADMISSION.test(record.text);
     return reportsFailure(record) && counts(record.text, isOk || isUsual);
   });
-  const error = records[errorIndex];
-  const following = records.slice(errorIndex + 1);
-  if (error === undefined || following.length > LINES_AFTER_ERROR) return undefined;
-  const earlier = templates.slice(0, templates.indexOf(templateOf(error.text)));
-  return following.some(({ text }) => SUCCESS.test(text) || earlier.includes(templateOf(text)))
-    ? undefined
-    : error;
+  const isNearEnd = errorIndex >= 0 && records.length - 1 - errorIndex <= LINES_AFTER_ERROR;
+  return isNearEnd && !isOver(records, templates, errorIndex) ? records[errorIndex] : undefined;
 };
 
 /** `isOk`: cron has logged that the run has succeeded. */

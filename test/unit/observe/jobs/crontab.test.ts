@@ -79,9 +79,21 @@ describe('the error of the last run', () => {
 
   it('is over once a later run has logged as usual, or has logged nothing', () => {
     expect(errorIn(['exported 1 host', ERROR, 'exported 1 host'])).toBeUndefined();
-    expect(errorIn([ERROR, 'export done'])).toBeUndefined();
+    expect(errorIn([ERROR, ERROR, 'export done'])).toBeUndefined();
+    expect(errorIn(['export done', ERROR, 'export done', 'export done'])).toBeUndefined();
+    expect(errorIn(['starting', 'done', 'starting', ERROR, 'starting', 'done'])).toBeUndefined();
     expect(errorIn([ERROR], startMs - 86_400_000)).toBeUndefined();
     expect(errorIn([...run('08'), ...run('09', ERROR), ...run('10')])).toBeUndefined();
+  });
+
+  it("is not excused by the script's closing line, unless every run has it", () => {
+    const [tar, end] = ['tar: Exiting with failure status due to previous errors', 'Backup finished'];
+    const rsync = 'rsync error: some files/attrs were not transferred (see previous errors) (code 23)';
+    expect(errorIn([tar, end])).toBe(tar);
+    expect(errorIn([end, end, tar, end])).toBe(tar);
+    expect(errorIn([end, end, tar, end, tar, end])).toBe(tar);
+    expect(errorIn([rsync, 'Backup not completed', rsync, 'Backup not completed'])).toBe(rsync);
+    expect(errorIn([tar, end, tar, end])).toBeUndefined();
   });
 
   it('counts in the middle of a run for as long as it lasts, unless the first run had it too', () => {
