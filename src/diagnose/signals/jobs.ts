@@ -141,6 +141,12 @@ const evaluateJob = (facts: JobFacts, place: Place): JobState => {
   };
 };
 
+/** Numbers the jobs of a node whose commands differ only in their masked parts. */
+const withOwnKey = (job: JobState, index: number, jobs: readonly JobState[]): JobState => {
+  const twins = jobs.slice(0, index).filter(({ key }) => job.cron && key === job.key);
+  return twins.length === 0 ? job : { ...job, key: `${job.key} ${twins.length + 1}` };
+};
+
 /** A job that runs on one node of several, such as the primary, is skipped on the others on purpose. */
 const withoutStandbySkip = (job: JobState, copies: readonly JobState[]): JobState => {
   const runsElsewhere = copies.some((other) => other !== job && lastEndedRun(other.runs)?.outcome === 'ok');
@@ -161,6 +167,7 @@ export const jobsOf = oncePerCluster((cluster): ReadonlyMap<string, readonly Job
     if (facts === undefined) return [];
     return facts.jobs
       .map((job) => evaluateJob(job, { node, facts, cluster }))
+      .map(withOwnKey)
       .filter(({ timer, instance }) => !timer || instance || !ignored.has(timer.unit));
   });
   const groups = [...Map.groupBy(jobs, ({ key }) => key)].map(

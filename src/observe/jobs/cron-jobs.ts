@@ -1,9 +1,9 @@
 /** Joins the entries of a node's crontabs with the runs in cron's log. Times are by the node's clock. Pure. */
 
 import type { CrontabRejection, JobFacts } from '../../model/job-schema.ts';
-import { redactCommandLine } from '../../model/text/command-line.ts';
 import { sanitiseLine, sanitiseMessage } from '../../model/text/sanitise.ts';
 import type { Lines } from '../collect/parts.ts';
+import { redactCronCommand } from './cron-command.ts';
 import { type CronDaemon, type CronLog, jobKey, type LoggedJob } from './cron-log.ts';
 import { type CrontabEntry, isGuarded, lastDueTimes, outputPathOf, rangeErrorOf } from './crontab.ts';
 
@@ -88,10 +88,8 @@ const missedTimeOf = (entry: CrontabEntry, lastStartMs: number, reading: CronRea
   return dueMs > expectedFromMs && lastStartMs < previousDueMs + MINUTE_MS ? dueMs : undefined;
 };
 
-const COMMENT = /\s#[^'"]{0,1000}$/u;
-
 const jobOf = ({ user, command: rawCommand, runs }: LoggedJob, missedMs?: number): JobFacts => {
-  const command = sanitiseMessage(redactCommandLine(rawCommand.replace(COMMENT, '')), TEXT_CHARS);
+  const command = sanitiseMessage(redactCronCommand(rawCommand), TEXT_CHARS);
   const path = outputPathOf(rawCommand);
   return {
     name: sanitiseLine(programOf(command), NAME_CHARS),
@@ -140,7 +138,9 @@ export const cronJobsOf = (reading: CronReading): readonly JobFacts[] => {
   const keys = new Set(reading.entries.map(({ user, command }) => jobKey(user, command)));
   // A change is dated to the second, so the run must be later by that much.
   const changedMs = latestChange(reading, '/') + 1000;
-  const loggedOnly = [...reading.log.jobs].flatMap(([key, job]) =>
+  // The order tells jobs apart whose masked commands are equal, so it must not depend on the log.
+  const logged = [...reading.log.jobs].toSorted(([a], [b]) => (a < b ? -1 : 1));
+  const loggedOnly = logged.flatMap(([key, job]) =>
     !keys.has(key) && (job.runs[0]?.atMs ?? 0) > changedMs ? jobOf(job) : [],
   );
   return [

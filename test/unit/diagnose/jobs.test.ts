@@ -139,6 +139,15 @@ describe('cron', () => {
     ]);
   });
 
+  it('tells jobs apart that differ only in a masked path', async () => {
+    const answer = FAILING_CRON.replaceAll(
+      'pg_dump shop -f /backup/shop.sql',
+      'wget https://ex.com/one',
+    ).replace(/^\/etc\/cron.d\/backup:.*\n/mu, (line) => line + line.replace('/one', '/two'));
+    const rows = jobTable(await clusterOf([answer])).filter((line) => line.startsWith('wget'));
+    expect(rows.map((line) => line.split(/ +/u)[1]).toSorted()).toEqual(['failed', 'idle']);
+  });
+
   it('has no finding for exit 1 of a line that begins with a test', async () => {
     const guarded = FAILING_CRON.replaceAll('pg_dump shop', 'test -f /run/primary && pg_dump shop');
     expect(summariesOf(await clusterOf([guarded])).join()).not.toContain('has failed');

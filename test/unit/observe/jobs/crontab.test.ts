@@ -2,6 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { fileEntries } from '../../../../src/logs/file-lines.ts';
+import { redactCronCommand } from '../../../../src/observe/jobs/cron-command.ts';
 import { jobKey } from '../../../../src/observe/jobs/cron-log.ts';
 import {
   isGuarded,
@@ -47,6 +48,17 @@ it.each([
   ['job >/dev/null 2>&1', undefined],
   ['job >> /var/log/x-$(date +%F).log 2>&1', undefined],
 ])('finds the output of %s', (command, path) => expect(outputPathOf(command)).toBe(path));
+
+it.each([
+  ['wget https://ex.com/cron/xkqzhwpfmvbt', 'wget https://ex.com/***'],
+  ['curl https://h/c.php?a=1&Zx81token', 'curl https://h/***'],
+  [
+    'curl "https://h:8443/c.php?a=1&b=Zx81token" >/dev/null 2>&1',
+    'curl "https://h:8443/***" >/dev/null 2>&1',
+  ],
+  ['curl h/c.php?a=1&Zx81token&other', 'curl ***&***&***'],
+  ['curl https://h/ping&&backup&>/var/log/b.log', 'curl https://h/***&&backup&>/var/log/b.log'],
+])('masks %s', (command, masked) => expect(redactCronCommand(command)).toBe(masked));
 
 it('tells a test of the day from a test of the installation', () => {
   expect(['[ $(date +%u) = 7 ] && job', 'test -x /bin/job && job', 'cd /srv && job'].map(isGuarded)).toEqual([
