@@ -14,6 +14,8 @@ export type CronReading = {
   readonly changes: ReadonlyMap<string, number>;
   readonly packagedPaths: readonly string[];
   readonly log: CronLog;
+  /** The `jobKey` of each entry that earlier readings had. */
+  readonly formerKeys: readonly string[];
   /** When both the crontabs and the log were last read, and the node's offset from UTC, ms. */
   readonly readMs: number;
   readonly zoneMs: number;
@@ -130,18 +132,55 @@ const hasRunSinceChange = (entry: CrontabEntry, reading: CronReading): boolean =
   return !hasCopy && lastStartMs > (changeOf(reading, entry.source) ?? 0) + 1000;
 };
 
-/**
- * The jobs in the crontabs, and those that only the log knows. One of the latter counts only if it has run since the
- * last change of any crontab, because that change may have removed it.
- */
+/** A job has stopped if it has not run for this many of its intervals. A job of workdays rests for three. */
+const SILENT_INTERVALS = 4;
+
+const hasStopped = ({ runs }: LoggedJob, { readMs }: CronReading): boolean => {
+  const [last, ...earlier] = runs.map(({ atMs }) => atMs);
+  const intervals = earlier.slice(0, 2).map((atMs, index) => (runs[index]?.atMs ?? 0) - atMs);
+  return (
+    last !== undefined && intervals.length > 0 && readMs - last > SILENT_INTERVALS * Math.max(...intervals)
+  );
+};
+
+/** Whether the folder of the accounts' crontabs is as Debian's package has installed it, together with its parent. */
+const isSpoolUnused = ({ changes }: CronReading): boolean =>
+  (changes.get('/var/spool/cron/crontabs') ?? Infinity) <= (changes.get('/var/spool/cron') ?? 0) + 1000;
+
+/** Whether the crontab has no job left, or has the name or another version of this job. */
+const mayHaveHeld = (path: string, { user, command }: LoggedJob, { entries }: CronReading): boolean => {
+  if (path.startsWith('/var/spool/')) return baseName(path) === user;
+  const program = programOf(redactCronCommand(command));
+  const held = entries.filter(({ source }) => source === path);
+  return (
+    (held.length === 0 && path.startsWith('/etc/cron.d/')) ||
+    baseName(path) === program ||
+    held.some((entry) => entry.user === user && programOf(redactCronCommand(entry.command)) === program)
+  );
+};
+
+/** Whether a job that only the log knows has been removed from its crontab since its last run. */
+const isRemoved = (key: string, job: LoggedJob, reading: CronReading): boolean => {
+  const lastMs = job.runs[0]?.atMs ?? 0;
+  if ((reading.log.edits.get(job.user) ?? 0) > lastMs) return true;
+  // A change is dated to the second, so the run must be later by that much.
+  const changed = [...reading.changes].flatMap(([path, atMs]) => (atMs + 1000 >= lastMs ? path : []));
+  if (changed.length === 0) return false;
+  return (
+    reading.formerKeys.includes(key) ||
+    isSpoolUnused(reading) ||
+    hasStopped(job, reading) ||
+    changed.some((path) => mayHaveHeld(path, job, reading))
+  );
+};
+
+/** The jobs in the crontabs, and those that only the log knows. */
 export const cronJobsOf = (reading: CronReading): readonly JobFacts[] => {
   const keys = new Set(reading.entries.map(({ user, command }) => jobKey(user, command)));
-  // A change is dated to the second, so the run must be later by that much.
-  const changedMs = latestChange(reading, '/') + 1000;
   // The order tells jobs apart whose masked commands are equal, so it must not depend on the log.
   const logged = [...reading.log.jobs].toSorted(([a], [b]) => (a < b ? -1 : 1));
   const loggedOnly = logged.flatMap(([key, job]) =>
-    !keys.has(key) && (job.runs[0]?.atMs ?? 0) > changedMs ? jobOf(job) : [],
+    keys.has(key) || isRemoved(key, job, reading) ? [] : jobOf(job),
   );
   return [
     ...reading.entries.slice(0, MAX_JOBS).flatMap((entry) => jobOfEntry(entry, reading)),

@@ -57,8 +57,8 @@ export type CronLog = {
   readonly rejections: readonly LoggedRejection[];
   /** The log has lines that are not about a run, such as those of a start of the daemon or a changed crontab. */
   readonly hasRemarks?: boolean;
-  /** The accounts whose crontab was replaced. */
-  readonly editedAccounts: readonly string[];
+  /** By account: when its crontab was last replaced or deleted. */
+  readonly edits: ReadonlyMap<string, number>;
   /** The time of the oldest line that shows that the journal stores cron's ordinary lines. */
   readonly fromMs: number | undefined;
 };
@@ -134,11 +134,15 @@ export const parseCronLog = (texts: Lines, nowMs: number, daemon: CronDaemon | u
         : { source: sourceOf(name), why: why.toLowerCase().replace('eof', 'EOF'), atMs };
     }),
   );
-  const editedAccounts = edit.flatMap(({ text }) => /\((\S{1,255})\)$/u.exec(text)?.[1] ?? []);
+  // The lines are newest first, and the last entry for a key wins.
+  const edits = edit.toReversed().flatMap(({ text, atMs }) => {
+    const account = /\((\S{1,255})\)$/u.exec(text)?.[1];
+    return account === undefined ? [] : [[account, atMs] as const];
+  });
   return {
     jobs,
     rejections,
-    editedAccounts,
+    edits: new Map(edits),
     hasRemarks: other.length + edit.length > 0,
     fromMs: oldest[0]?.atMs,
   };

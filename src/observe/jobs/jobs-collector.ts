@@ -165,7 +165,7 @@ const mergeLogs = (known: CronLog | undefined, read: CronLog, sinceMs: number): 
   return {
     jobs: new Map(jobs.slice(-MAX_LOGGED_JOBS)),
     rejections: [...read.rejections, ...olderRejections],
-    editedAccounts: [...new Set([...(known?.editedAccounts ?? []), ...read.editedAccounts])],
+    edits: new Map([...(known?.edits ?? []), ...read.edits]),
     fromMs: known?.fromMs ?? read.fromMs,
   };
 };
@@ -175,14 +175,18 @@ const readOwnCrontab = async (run: CollectorRun, state: State, account: string, 
   const { log, entries, changes } = reading;
   const keys = new Set(entries.map(({ user, command }) => jobKey(user, command)));
   const hasCrontab =
-    log.editedAccounts.includes(account) ||
-    [...log.jobs].some(([key, { user }]) => user === account && !keys.has(key));
+    log.edits.has(account) || [...log.jobs].some(([key, { user }]) => user === account && !keys.has(key));
   // root has read its file along with all others.
   if (!hasCrontab || account === 'root') return [];
   const version = [...changes].filter(([path]) => path.startsWith('/var/spool/')).join();
   const lines = state.own?.version === version ? undefined : (await ask(run, 0, ['own']))?.sections.own;
   if (lines !== undefined) state.own = { entries: parseCrontab(crontabOf(account), lines, account), version };
   return state.own?.entries ?? [];
+};
+
+const formerKeysOf = (known: CronReading | undefined): readonly string[] => {
+  const keys = (known?.entries ?? []).map(({ user, command }) => jobKey(user, command));
+  return [...new Set([...keys, ...(known?.formerKeys ?? [])])].slice(0, MAX_LOGGED_JOBS);
 };
 
 const updateCrontabs = async (run: CollectorRun, state: State, answer: JobsAnswer, sinceMs: number) => {
@@ -194,6 +198,7 @@ const updateCrontabs = async (run: CollectorRun, state: State, answer: JobsAnswe
     changes: parseChanges(sections.changes ?? []),
     packagedPaths: sections.packages ?? state.cron?.packagedPaths ?? [],
     log: mergeLogs(state.cron?.log, parseCronLog(sections.cron ?? [], nowMs, daemon), sinceMs),
+    formerKeys: formerKeysOf(state.cron),
     readMs: nowMs,
     zoneMs,
   };

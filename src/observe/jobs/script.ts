@@ -33,7 +33,7 @@ const CRON_LOG_PROGRAM = String.raw`
   NR == 1 { for (i = 1; i <= NF; i++) alive[substr($i, 7)] = 1; next }
   $1 !~ /^[0-9]+\.[0-9]+$/ || /^ / { next }
   { pid = $3; gsub(/.*\[|\].*/, "", pid); text = $0; sub(/^[^ ]+ [^ ]+ [^ ]+ /, "", text); }
-  $3 ~ /^crontab\[/ { if ($5 == "REPLACE" && !seen[text]++) print "edit", $1, pid, text; next }
+  $3 ~ /^crontab\[/ { if (($5 == "REPLACE" || $5 == "DELETE") && !seen[text]++) print "edit", $1, pid, text; next }
   $3 !~ /^(\/.*\/)?(CROND?|crond?)\[/ { next }
   $5 == "CMD" || $5 == "INFO" || $5 == "STARTUP" { oldest = $1 }
   $5 == "END" || $5 == "CMDEND" || $5 == "CMDOUT" || $5 == "MAIL" || $5 == "info" { next }

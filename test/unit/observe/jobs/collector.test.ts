@@ -79,16 +79,47 @@ describe("Debian's cron", () => {
     ]);
   });
 
-  it("knows another account's job from the log, unless a crontab has changed since its run", async () => {
-    const unreadable = DEBIAN_12.replace(/^\/etc\/cron.d\/backup:.*\n/mu, '');
-    const job = jobIn(await jobsIn(unreadable), 'pg_dump');
-    expect([job?.schedule, job?.cron?.user, job?.runs[0]?.outcome]).toEqual([
-      undefined,
-      'postgres',
-      'failed',
-    ]);
-    const removed = unreadable.replace(/\d+(?= \/etc\/cron.d\n)/u, (time) => `${Number(time) + 9}`);
-    expect(jobIn(await jobsIn(removed), 'pg_dump')).toBeUndefined();
+  describe("with another account's job, which only the log has", () => {
+    const LOGGED = DEBIAN_12.replace(/^.*\/etc\/cron.d\/backup.*\n/gmu, '');
+    const changed = (path: string, answer = LOGGED) =>
+      answer.replace(new RegExp(String.raw`\d+(?= ${path}\n)`, 'u'), '1799541200');
+    const edited = (text: string) => LOGGED.replace('plasmatop:cron\n', `$&edit 1799541200.1 9 ${text}\n`);
+    const isListed = async (answer: string) => jobIn(await jobsIn(answer), 'pg_dump') !== undefined;
+
+    it('knows its runs', async () => {
+      const { schedule, cron, runs } = jobIn(await jobsIn(LOGGED), 'pg_dump') ?? {};
+      expect([schedule, cron?.user, runs?.[0]?.outcome]).toEqual([undefined, 'postgres', 'failed']);
+    });
+
+    it('keeps it after a change of other crontabs', async () => {
+      expect(await isListed(changed('/etc/cron.d/export', changed('/etc/cron.d')))).toBe(true);
+      expect(await isListed(changed('/var/spool/cron/crontabs', edited('(bob) REPLACE (bob)')))).toBe(true);
+    });
+
+    it.each(['REPLACE', 'DELETE'])('drops it after a %s of its own crontab', async (verb) => {
+      expect(await isListed(edited(`(root) ${verb} (postgres)`))).toBe(false);
+    });
+
+    it('drops it if a changed file has another version of it, or no job any more', async () => {
+      const answer = changed('/etc/cron.d/export');
+      expect(await isListed(answer.replace('root /usr/local/bin/export', 'postgres pg_dump b'))).toBe(false);
+      expect(await isListed(answer.replace(/^\/etc\/cron.d\/export:.*\n/mu, ''))).toBe(false);
+    });
+
+    it('drops it after a change if no account has had a crontab, or if its runs have stopped', async () => {
+      const answer = changed('/etc/cron.d');
+      expect(await isListed(answer.replace('1799541177 /var', '1799539876 /var'))).toBe(false);
+      const twice = answer.replace(/^start 1799541181(.*\n)failure.*\n/mu, '$&start 1799541121$1');
+      expect([await isListed(twice), await isListed(answerAfter(twice, 300))]).toEqual([true, false]);
+    });
+
+    it('drops it if an earlier reading had it in a file', async () => {
+      const { node, read } = jobsNode(DEBIAN_12);
+      await read();
+      node.nowMs += 60_000;
+      node.answer = answerAfter(changed('/etc/cron.d'), 60);
+      expect((await read()).jobs.filter(({ cron }) => cron?.user === 'postgres')).toEqual([]);
+    });
   });
 
   it('masks secrets, and keeps the path of the output', async () => {
