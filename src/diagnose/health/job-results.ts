@@ -58,7 +58,7 @@ export const isOsJob = ({ timer, name }: JobFacts): boolean =>
   timer !== undefined && (OS_UNIT_NAMES.has(name) || name.startsWith('systemd-'));
 
 /** The failed run of a timer's job that no later run has made up for; usually undefined. */
-export const unrepairedFailure = (job: JobFacts, runs: readonly JobRun[]): JobRun | undefined => {
+const unrepairedFailure = (job: JobFacts, runs: readonly JobRun[]): JobRun | undefined => {
   const run = lastEndedRun(runs);
   if (run?.outcome !== 'failed') return undefined;
   // The distribution's jobs often fail while an image is built or a node shuts down, and nobody misses that run.
@@ -81,11 +81,17 @@ export const forgottenFailure = (
   return job && lastEndedRun(job.runs);
 };
 
+/** The failure that stands while the job runs again. A timer may also start a daemon, whose run does not end. */
+export const standingFailure = (
+  job: JobFacts,
+  runs: readonly JobRun[],
+  unit: UnitFacts | undefined,
+): JobRun | undefined => (isUp(unit) ? undefined : unrepairedFailure(job, runs));
+
 /** A timer's job is down from a failed run until a later one succeeds. */
 export const assessLastRun: Assessor = ({ nodeContext, snapshot }, unit) => {
   const job = unit && jobOfUnit(nodeContext.failedTimerJobs, unit);
-  // A timer may also start a daemon, whose run does not end.
-  if (job === undefined || isUp(unit) || hasFailed(unit)) return undefined;
-  const { end } = unrepairedFailure(job, runsWithUnit(job.runs, unit, snapshot)) ?? {};
+  if (job === undefined || hasFailed(unit)) return undefined;
+  const { end } = standingFailure(job, runsWithUnit(job.runs, unit, snapshot), unit) ?? {};
   return end && plainVerdict('down', { kind: 'failed', state: 'failed', end, restarts: 0 });
 };

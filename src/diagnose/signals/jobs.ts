@@ -12,7 +12,7 @@ import { isFolded } from '../../model/topology/graph.ts';
 import { unitSet } from '../../model/topology/service-units.ts';
 import { serviceAt } from '../../model/topology/shared-unit-names.ts';
 import { CLD_EXITED, isActivating, isSystemUp, isUp, unitIn } from '../../model/unit-state.ts';
-import { isOsJob, lastEndedRun, runsWithUnit, unrepairedFailure } from '../health/job-results.ts';
+import { isOsJob, lastEndedRun, runsWithUnit, standingFailure } from '../health/job-results.ts';
 import { reasonText } from '../reasons/text.ts';
 import { resultText } from '../reasons/unit-end.ts';
 
@@ -66,7 +66,7 @@ const isNodeUp = ({ node, cluster }: Place): boolean => isSystemUp(cluster.facts
 const timerProblem = (job: JobFacts, isSystem: boolean, place: Place): JobProblem | undefined => {
   const { node, cluster } = place;
   const { runs, timer, source } = job;
-  const failure = runs[0]?.outcome === 'running' ? undefined : unrepairedFailure(job, runs);
+  const failure = standingFailure(job, runs, timer && unitIn(cluster.facts.units.get(node), timer.unit));
   if (failure !== undefined) {
     const isReported = cluster.nodes.get(node)?.failedUnits?.includes(timer?.unit ?? '');
     return { kind: 'failed', why: failureText(failure), atMs: failure.atMs, isReported };

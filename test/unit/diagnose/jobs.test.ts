@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { jobsJson, jobTable } from '../../../src/commands/status/jobs.ts';
 import type { Cluster } from '../../../src/model/cluster.ts';
 import type { NodeUnits, Observation, UnitFacts } from '../../../src/model/observation.ts';
+import { MESSAGE_IDS } from '../../../src/observe/jobs/script.ts';
 import { causeRow, treeRows } from '../../../src/state/tree/rows.ts';
 import { jobsFixture, jobsIn, timeOf } from '../../helpers/jobs.ts';
 import { topologyFromYaml } from './shop.ts';
@@ -90,6 +91,21 @@ describe('a backup that has failed before a reboot', () => {
     expect(summariesOf(await clusterOf([AFTER_REBOOT]))).toEqual([
       'Job backup has failed on node01: exit 2.',
     ]);
+  });
+
+  it('stays a warning when the next run has started', async () => {
+    const start = JSON.stringify({
+      __CURSOR: 's=1',
+      __REALTIME_TIMESTAMP: `${timeOf(AFTER_REBOOT) * 1000}`,
+      UNIT: 'backup.service',
+      MESSAGE_ID: MESSAGE_IDS.startDone,
+      MESSAGE: 'Started backup.service.',
+    });
+    const answer = AFTER_REBOOT.replace('plasmatop:runs\n', `$&${start}\n`);
+    expect((await jobsIn(answer)).jobs.find(({ name }) => name === 'backup')?.runs[0]?.outcome).toBe(
+      'running',
+    );
+    expect(summariesOf(await clusterOf([answer]))).toEqual(['Job backup has failed on node01: exit 2.']);
   });
 
   it('is no alarm if it is a job of the operating system', async () => {
