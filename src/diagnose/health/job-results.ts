@@ -10,7 +10,6 @@ import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
 import { OS_UNIT_NAMES } from '../../model/os-units.ts';
 import {
   CLD_EXITED,
-  exitedWithError,
   hasFailed,
   hasProcesses,
   hasSucceeded,
@@ -57,12 +56,15 @@ export const lastEndedRun = (runs: readonly JobRun[]): JobRun | undefined =>
 export const isOsJob = ({ timer, name }: JobFacts): boolean =>
   timer !== undefined && (OS_UNIT_NAMES.has(name) || name.startsWith('systemd-'));
 
+/** The results of a job that a shutdown has interrupted, or has kept from starting. */
+const INTERRUPTED: ReadonlySet<string | undefined> = new Set(['signal', 'dependency']);
+
 /** The failed run of a timer's job that no later run has made up for; usually undefined. */
 const unrepairedFailure = (job: JobFacts, runs: readonly JobRun[]): JobRun | undefined => {
   const run = lastEndedRun(runs);
   if (run?.outcome !== 'failed') return undefined;
   // The distribution's jobs often fail while an image is built or a node shuts down, and nobody misses that run.
-  return job.isPackaged && (isOsJob(job) || !(run.end && exitedWithError(run.end))) ? undefined : run;
+  return job.isPackaged && (isOsJob(job) || INTERRUPTED.has(run.end?.result)) ? undefined : run;
 };
 
 /** The timer jobs of a node whose last run in the journal has failed. */

@@ -88,7 +88,7 @@ const isCronDown = (place: Place): boolean => {
 const cronFailure = ({ runs, cron, isPackaged, name }: JobFacts): JobRun | undefined => {
   const run = lastEndedRun(runs);
   if (run?.outcome !== 'failed') return undefined;
-  if (isPackaged) return name.startsWith('cron.') ? run : undefined;
+  if (isPackaged && name.startsWith('cron.')) return run;
   return cron?.isGuarded && run.end?.execMainCode === CLD_EXITED && run.end.exitCode === 1 ? undefined : run;
 };
 

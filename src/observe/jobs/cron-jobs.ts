@@ -90,16 +90,20 @@ const missedTimeOf = (entry: CrontabEntry, lastStartMs: number, reading: CronRea
   return dueMs > expectedFromMs && lastStartMs < previousDueMs + MINUTE_MS ? dueMs : undefined;
 };
 
-const jobOf = ({ user, command: rawCommand, runs }: LoggedJob, missedMs?: number): JobFacts => {
+type FromCrontab = { readonly missedMs?: number | undefined; readonly isPackaged?: boolean };
+
+const jobOf = ({ user, command: rawCommand, runs }: LoggedJob, fromCrontab: FromCrontab = {}): JobFacts => {
+  const { missedMs } = fromCrontab;
   const command = sanitiseMessage(redactCronCommand(rawCommand), TEXT_CHARS);
   const path = outputPathOf(rawCommand);
   return {
     name: sanitiseLine(programOf(command), NAME_CHARS),
     runs,
+    ...(fromCrontab.isPackaged && { isPackaged: true }),
     cron: {
       user: sanitiseLine(user, NAME_CHARS),
       command,
-      ...(isGuarded(rawCommand) && { isGuarded: true }),
+      ...(isGuarded(rawCommand, fromCrontab.isPackaged) && { isGuarded: true }),
       ...(missedMs !== undefined && { missedMs }),
       ...(path !== undefined && { output: { path } }),
     },
@@ -110,7 +114,8 @@ const jobOfEntry = (entry: CrontabEntry, reading: CronReading): JobFacts | [] =>
   const { source, schedule } = entry;
   const { runs = [] } = reading.log.jobs.get(jobKey(entry.user, entry.command)) ?? {};
   if (hasDot(source) && !MISNAMED.test(source) && !hasRunSinceChange(entry, reading)) return [];
-  const job = jobOf({ ...entry, runs }, missedTimeOf(entry, runs[0]?.atMs ?? 0, reading));
+  const missedMs = missedTimeOf(entry, runs[0]?.atMs ?? 0, reading);
+  const job = jobOf({ ...entry, runs }, { missedMs, isPackaged: isPackaged(entry, reading) });
   const isAloneInFile = reading.entries.every((other) => other === entry || other.source !== source);
   return {
     ...job,
@@ -118,7 +123,6 @@ const jobOfEntry = (entry: CrontabEntry, reading: CronReading): JobFacts | [] =>
       isAloneInFile && { name: sanitiseLine(baseName(source), NAME_CHARS) }),
     source: sanitiseLine(source, TEXT_CHARS),
     schedule: sanitiseLine(schedule, TEXT_CHARS),
-    ...(isPackaged(entry, reading) && { isPackaged: true }),
   };
 };
 

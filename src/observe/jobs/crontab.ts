@@ -109,6 +109,9 @@ const GUARD =
 /** This test only asks whether the program is installed, so it is true whenever the job is meant to run. */
 const INSTALLATION_GUARD = /^(?:test|\[) -x \S+(?: \])? &&/u;
 
-/** Whether the command runs only if a test succeeds, as in `[ $(date +%u) = 7 ] && backup`. */
-export const isGuarded = (command: string): boolean =>
-  GUARD.test(command) && !INSTALLATION_GUARD.test(command);
+/**
+ * Whether the command runs only if a test succeeds, as in `[ $(date +%u) = 7 ] && backup`. The crontab of a package
+ * stays when the package is removed, so there any test counts.
+ */
+export const isGuarded = (command: string, isPackaged = false): boolean =>
+  GUARD.test(command) && (isPackaged || !INSTALLATION_GUARD.test(command));

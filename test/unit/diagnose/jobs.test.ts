@@ -108,6 +108,17 @@ describe('a backup that has failed before a reboot', () => {
     expect(summariesOf(await clusterOf([answer]))).toEqual(['Job backup has failed on node01: exit 2.']);
   });
 
+  it.each([
+    ['timeout', 1],
+    ['oom-kill', 1],
+    ['signal', 0],
+  ])('with the result %s has %i warnings if it came with a package', async (result, count) => {
+    const answer = AFTER_REBOOT.replace('/etc/systemd/system/backup', '/usr/lib/systemd/system/backup');
+    expect(summariesOf(await clusterOf([answer.replaceAll("'exit-code'", `'${result}'`)]))).toHaveLength(
+      count,
+    );
+  });
+
   it('is no alarm if it is a job of the operating system', async () => {
     const answer = AFTER_REBOOT.replace('/etc/systemd/system/backup', '/usr/lib/systemd/system/backup');
     expect((await clusterOf([answer.replaceAll('backup.', 'man-db.')])).headline.verdict).toBe('ok');
@@ -162,6 +173,18 @@ describe('cron', () => {
     ).replace(/^\/etc\/cron.d\/backup:.*\n/mu, (line) => line + line.replace('/one', '/two'));
     const rows = jobTable(await clusterOf([answer])).filter((line) => line.startsWith('wget'));
     expect(rows.map((line) => line.split(/ +/u)[1]).toSorted()).toEqual(['failed', 'idle']);
+  });
+
+  it("reports a package's job, unless only its test has failed", async () => {
+    const packaged = FAILING_CRON.replace('/etc/cron.d/.placeholder', '/etc/cron.d/backup');
+    const guarded = packaged.replaceAll('pg_dump shop', 'test -x /usr/bin/pg_dump && pg_dump shop');
+    const hasFailed = async (answer: string) =>
+      summariesOf(await clusterOf([answer]))
+        .join()
+        .includes('has failed');
+    expect(await hasFailed(packaged)).toBe(true);
+    expect(await hasFailed(guarded)).toBe(false);
+    expect(await hasFailed(guarded.replace('exit status 1', 'exit status 2'))).toBe(true);
   });
 
   it('has no finding for exit 1 of a line that begins with a test', async () => {

@@ -61,11 +61,11 @@ it.each([
 ])('masks %s', (command, masked) => expect(redactCronCommand(command)).toBe(masked));
 
 it('tells a test of the day from a test of the installation', () => {
-  expect(['[ $(date +%u) = 7 ] && job', 'test -x /bin/job && job', 'cd /srv && job'].map(isGuarded)).toEqual([
-    true,
-    false,
-    false,
-  ]);
+  expect(
+    ['[ $(date +%u) = 7 ] && job', 'test -x /bin/job && job', 'cd /srv && job'].map((line) =>
+      isGuarded(line),
+    ),
+  ).toEqual([true, false, false]);
 });
 
 describe('the error of the last run', () => {
