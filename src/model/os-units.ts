@@ -16,5 +16,8 @@ export const OS_UNIT_NAMES: ReadonlySet<string> = new Set(
   smartd smartmontools mdadm mdadm-last-resort lvm2-lvmetad lvm2-lvmpolld multipathd iscsi iscsid iscsiuio udisks2
   irqbalance tuned thermald acpid upower fwupd fwupd-refresh plymouth-start snapd snapd.snap-repair packagekit
   unattended-upgrades apt-daily apt-daily-upgrade apt-listchanges apt-show-versions dpkg-db-backup man-db logrotate
-  fstrim e2scrub_all e2scrub_reap`.split(/\s+/u),
+  fstrim e2scrub_all e2scrub_reap xfs_scrub_all mdmonitor-oneshot mdcheck_start mdcheck_continue raid-check
+  dnf-makecache dnf5-makecache motd-news update-notifier-download update-notifier-motd ua-timer ua-license-check
+  apport-autoreport insights-client mlocate-updatedb plocate-updatedb mlocate unbound-anchor
+  sysstat-collect sysstat-summary sysstat-rotate`.split(/\s+/u),
 );

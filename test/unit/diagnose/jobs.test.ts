@@ -119,10 +119,13 @@ describe('a backup that has failed before a reboot', () => {
     );
   });
 
-  it('is no alarm if it is a job of the operating system', async () => {
-    const answer = AFTER_REBOOT.replace('/etc/systemd/system/backup', '/usr/lib/systemd/system/backup');
-    expect((await clusterOf([answer.replaceAll('backup.', 'man-db.')])).headline.verdict).toBe('ok');
-  });
+  it.each(['man-db', 'dnf-makecache', 'motd-news', 'mdmonitor-oneshot'])(
+    'is no alarm if it is the stock job %s',
+    async (name) => {
+      const answer = AFTER_REBOOT.replace('/etc/systemd/system/backup', '/usr/lib/systemd/system/backup');
+      expect((await clusterOf([answer.replaceAll('backup.', `${name}.`)])).headline.verdict).toBe('ok');
+    },
+  );
 });
 
 describe('a timer', () => {
