@@ -13,6 +13,8 @@ export type CronReading = {
   /** By path: the last change of each crontab, and of their folders. */
   readonly changes: ReadonlyMap<string, number>;
   readonly packagedPaths: readonly string[];
+  /** By account: the home of root, and that of the account that reads. */
+  readonly homes: ReadonlyMap<string, string>;
   readonly log: CronLog;
   /** The `jobKey` of each entry that earlier readings had. */
   readonly formerKeys: readonly string[];
@@ -92,10 +94,14 @@ const missedTimeOf = (entry: CrontabEntry, lastStartMs: number, reading: CronRea
 
 type FromCrontab = { readonly missedMs?: number | undefined; readonly isPackaged?: boolean };
 
-const jobOf = ({ user, command: rawCommand, runs }: LoggedJob, fromCrontab: FromCrontab = {}): JobFacts => {
+const jobOf = (
+  { user, command: rawCommand, runs }: LoggedJob,
+  { homes }: CronReading,
+  fromCrontab: FromCrontab = {},
+): JobFacts => {
   const { missedMs } = fromCrontab;
   const command = sanitiseMessage(redactCronCommand(rawCommand), TEXT_CHARS);
-  const path = outputPathOf(rawCommand);
+  const path = outputPathOf(rawCommand, homes.get(user));
   return {
     name: sanitiseLine(programOf(command), NAME_CHARS),
     runs,
@@ -115,7 +121,7 @@ const jobOfEntry = (entry: CrontabEntry, reading: CronReading): JobFacts | [] =>
   const { runs = [] } = reading.log.jobs.get(jobKey(entry.user, entry.command)) ?? {};
   if (hasDot(source) && !MISNAMED.test(source) && !hasRunSinceChange(entry, reading)) return [];
   const missedMs = missedTimeOf(entry, runs[0]?.atMs ?? 0, reading);
-  const job = jobOf({ ...entry, runs }, { missedMs, isPackaged: isPackaged(entry, reading) });
+  const job = jobOf({ ...entry, runs }, reading, { missedMs, isPackaged: isPackaged(entry, reading) });
   const isAloneInFile = reading.entries.every((other) => other === entry || other.source !== source);
   return {
     ...job,
@@ -184,7 +190,7 @@ export const cronJobsOf = (reading: CronReading): readonly JobFacts[] => {
   // The order tells jobs apart whose masked commands are equal, so it must not depend on the log.
   const logged = [...reading.log.jobs].toSorted(([a], [b]) => (a < b ? -1 : 1));
   const loggedOnly = logged.flatMap(([key, job]) =>
-    keys.has(key) || isRemoved(key, job, reading) ? [] : jobOf(job),
+    keys.has(key) || isRemoved(key, job, reading) ? [] : jobOf(job, reading),
   );
   return [
     ...reading.entries.slice(0, MAX_JOBS).flatMap((entry) => jobOfEntry(entry, reading)),

@@ -1,5 +1,6 @@
 /** Parses the lines of crontabs, and computes when a job was due. See crontab(5). Texts are not sanitised. Pure. */
 
+import { posix } from 'node:path';
 import { Cron } from 'croner';
 import { tryRead } from '../../lib/try-read.ts';
 import type { Lines } from '../collect/parts.ts';
@@ -87,21 +88,44 @@ export const lastDueTimes = (schedule: string, beforeMs: number, zoneMs: number)
   return dates.ok ? dates.value.map((date) => date.getTime() - zoneMs) : [];
 };
 
-/** A redirection of the standard output or error to an absolute path without variables. */
-const REDIRECTION = /(?<![<\d])([12&]?)>>?\s*["']?(\/[\w./@+-]{1,200})["']?(?=$|[\s;&|)])(\s*2>&1)?/gu;
-const TEE = /\|\s*tee\s+(?:-a\s+)?(\/[\w./@+-]{1,200})\s*$/u;
+/** A path without variables, except for the home at its beginning. */
+const PATH = String.raw`(?:(?:~|\$HOME|\$\{HOME\})(?=[/\s;&]))?[\w./@+-]{0,200}`;
+/** A redirection of the standard output or error. */
+const REDIRECTION = new RegExp(
+  String.raw`(?<![<>\d])([12&]?)>>?\s{0,20}["']?(?=[\w./~$])(${PATH})["']?(?=$|[\s;&|)])(\s{0,20}2>&1)?`,
+  'gu',
+);
+const TEE = new RegExp(String.raw`\|\s{0,20}tee\s{1,20}(?:-a\s{1,20})?(${PATH})\s{0,20}$`, 'u');
 const LOG_NAME = /\/logs?\/|\.(?:log|err|out)$/u;
+const HOME = /^(?:~|\$HOME|\$\{HOME\})/u;
+const LEADING_CD = new RegExp(String.raw`^cd\s{1,20}["']?(${PATH})["']?\s{0,20}(?:&&|;|\|\|)`, 'u');
+const ANY_CD = /(?:^|[\s;&|({'"])(?:cd|pushd)\s/u;
+
+/** The absolute form of a path; undefined if it depends on a folder that is not known. */
+const resolved = (path: string, folder: string | undefined, home: string | undefined): string | undefined => {
+  if (path.startsWith('/')) return path;
+  const base = HOME.test(path) ? home : folder;
+  return base && posix.join(base, path.replace(HOME, ''));
+};
+
+/** The folder in which the command works. cron starts it in the home. */
+const folderOf = (command: string, home: string | undefined): string | undefined => {
+  if (ANY_CD.test(command.replace(LEADING_CD, ''))) return undefined;
+  return resolved(LEADING_CD.exec(command)?.[1] ?? '', home, home);
+};
 
 /** The file that takes the messages of a command. The standard output alone may be data, such as a dump. */
-export const outputPathOf = (command: string): string | undefined => {
-  const targets = [...command.matchAll(REDIRECTION)].map(([, stream, path = '', andErrors]) => ({
-    path,
-    hasErrors: stream === '2' || stream === '&' || andErrors !== undefined,
-  }));
-  const files = targets.filter(({ path }) => !/^\/(?:dev|proc)\//u.test(path));
-  const { path = TEE.exec(command)?.[1] } =
-    files.findLast(({ hasErrors }) => hasErrors) ?? files.findLast((file) => LOG_NAME.test(file.path)) ?? {};
-  return path;
+export const outputPathOf = (command: string, home?: string): string | undefined => {
+  const folder = folderOf(command, home);
+  const files = [...command.matchAll(REDIRECTION)].flatMap(([, stream, target = '', andErrors]) => {
+    const path = resolved(target, folder, home);
+    const hasErrors = stream === '2' || stream === '&' || andErrors !== undefined;
+    return path === undefined || /^\/(?:dev|proc)\//u.test(path) ? [] : { path, hasErrors };
+  });
+  const file =
+    files.findLast(({ hasErrors }) => hasErrors) ?? files.findLast(({ path }) => LOG_NAME.test(path));
+  const teeTarget = TEE.exec(command)?.[1];
+  return file?.path ?? (teeTarget ? resolved(teeTarget, folder, home) : undefined);
 };
 
 const GUARD =

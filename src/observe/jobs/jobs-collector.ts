@@ -190,7 +190,7 @@ const formerKeysOf = (known: CronReading | undefined): readonly string[] => {
 };
 
 const updateCrontabs = async (run: CollectorRun, state: State, answer: JobsAnswer, sinceMs: number) => {
-  const { sections, nowMs, zoneMs, account } = answer;
+  const { sections, nowMs, zoneMs, account, home } = answer;
   const daemon = parseDaemon(sections.daemon ?? [], sections.commands ?? []);
   const reading: CronReading = {
     daemon,
@@ -198,6 +198,7 @@ const updateCrontabs = async (run: CollectorRun, state: State, answer: JobsAnswe
     changes: parseChanges(sections.changes ?? []),
     packagedPaths: sections.packages ?? state.cron?.packagedPaths ?? [],
     log: mergeLogs(state.cron?.log, parseCronLog(sections.cron ?? [], nowMs, daemon), sinceMs),
+    homes: new Map([['root', '/root'], ...(home ? [[account, home] as const] : [])]),
     formerKeys: formerKeysOf(state.cron),
     readMs: nowMs,
     zoneMs,

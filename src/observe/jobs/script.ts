@@ -65,7 +65,7 @@ const ID_MATCHES = Object.values(MESSAGE_IDS).map((id) => `MESSAGE_ID=${id}`);
  */
 export const JOBS_SCRIPT = asOneLine(String.raw`
   since=$1; shift; units=;
-  echo ${marker('now')}; date "+%s %z $LOGNAME";
+  echo ${marker('now')}; date "+%s %z $LOGNAME $HOME";
   for word; do case $word in
     crontabs)
       echo ${marker('daemon')};
@@ -116,19 +116,20 @@ export type JobsAnswer = {
   readonly nowMs: number;
   readonly zoneMs: number;
   readonly account: string;
+  readonly home: string | undefined;
   /** Not sanitised. A section that was not asked for is absent. */
   readonly sections: Readonly<Partial<Record<(typeof SECTIONS)[number], Lines>>>;
 };
 
-const NOW = /^(\d{9,11}) ([+-])(\d\d)(\d\d) ?(\S*)/u;
+const NOW = /^(\d{9,11}) ([+-])(\d\d)(\d\d) ?(\S{0,255})(?: (\/[\w./@+-]{0,200})$)?/u;
 
 /** Splits the output of the script; undefined unless it is complete. */
 export const parseJobsAnswer = (stdout: string): JobsAnswer | undefined => {
   const sections: JobsAnswer['sections'] = Object.fromEntries(
     splitAtMarkers(stdout, SECTIONS).map(({ name, lines }) => [name, lines]),
   );
-  const [, seconds, sign, hours, minutes, account = ''] = NOW.exec(sections.now?.[0] ?? '') ?? [];
+  const [, seconds, sign, hours, minutes, account = '', home] = NOW.exec(sections.now?.[0] ?? '') ?? [];
   if (seconds === undefined || sections.end === undefined) return undefined;
   const zoneMs = (sign === '-' ? -1 : 1) * (Number(hours) * 60 + Number(minutes)) * 60_000;
-  return { nowMs: Number(seconds) * 1000, zoneMs, account, sections };
+  return { nowMs: Number(seconds) * 1000, zoneMs, account, home, sections };
 };

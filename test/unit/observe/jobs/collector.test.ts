@@ -128,6 +128,12 @@ describe("Debian's cron", () => {
     expect(jobIn(jobs, 'nightly')?.cron?.output?.path).toBe('/var/log/nightly.log');
   });
 
+  it('knows the home of the account that reads', async () => {
+    const answer = DEBIAN_12.replace('+0000 ops', '+0000 postgres /var/lib/postgresql');
+    const jobs = await jobsIn(answer.replaceAll('shop.sql', 'shop.sql 2>> ~/b.log'));
+    expect(jobIn(jobs, 'backup')?.cron?.output?.path).toBe('/var/lib/postgresql/b.log');
+  });
+
   it('has missed a start only after a delay, and not before the daemon has started', async () => {
     expect(missedIn(await jobsIn(answerAfter(DEBIAN_13, 120)))).toEqual([]);
     const later = answerAfter(DEBIAN_13, 300);

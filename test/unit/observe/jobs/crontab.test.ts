@@ -50,6 +50,19 @@ it.each([
 ])('finds the output of %s', (command, path) => expect(outputPathOf(command)).toBe(path));
 
 it.each([
+  ['b >> ~/b.log', '/home/ops/b.log', undefined],
+  ['b >> "$HOME/b.log" 2>&1', '/home/ops/b.log', undefined],
+  ['b 2>&1 | tee -a b.log', '/home/ops/b.log', undefined],
+  ['cd ~/app; ./b >> ./b.log', '/home/ops/app/b.log', undefined],
+  ['cd /srv/app && ./b >> log/cron.log', '/srv/app/log/cron.log', '/srv/app/log/cron.log'],
+  ['cd /srv && cd $APP && ./b >> b.log', undefined, undefined],
+  ['b >> ~bob/b.log 2>&1', undefined, undefined],
+  ['b >> $LOGS/b.log 2>&1', undefined, undefined],
+])('resolves the output of %s, with and without a home', (command, ...paths) => {
+  expect([outputPathOf(command, '/home/ops'), outputPathOf(command)]).toEqual(paths);
+});
+
+it.each([
   ['wget https://ex.com/cron/xkqzhwpfmvbt', 'wget https://ex.com/***'],
   ['curl https://h/c.php?a=1&Zx81token', 'curl https://h/***'],
   [
