@@ -22,12 +22,16 @@ export const timeOf = (answer: string): number => Number(NOW.exec(answer)?.[0]) 
 export const answerAfter = (answer: string, seconds: number): string =>
   answer.replace(NOW, (now) => `${Number(now) + seconds}`);
 
-/** A node that gives `node.answer` to the script, and whose clock agrees with ours. `asked` has the script's subjects. */
+/**
+ * A node that gives `node.answer` to the script, and whose clock agrees with ours. `asked` has the script's subjects, and
+ * `others` has the other commands.
+ */
 export const jobsNode = (answer: string) => {
-  const node = { answer, nowMs: timeOf(answer), asked: [] as string[] };
+  const node = { answer, nowMs: timeOf(answer), asked: [] as string[], others: [] as string[] };
   const run = async (command: readonly string[] | string) => {
     const scriptIndex = typeof command === 'string' ? -1 : command.indexOf(JOBS_SCRIPT);
     if (scriptIndex >= 0) node.asked.push([command.slice(scriptIndex + 3)].flat().join(' '));
+    else node.others.push([command].flat().join(' '));
     const stdout = scriptIndex >= 0 ? node.answer : '';
     return { ok: true, exitCode: 0, stdout, stderr: '', truncated: false, durationMs: 1 };
   };

@@ -63,9 +63,14 @@ const readFiles = async (
   cache: OutputCache,
 ): Promise<boolean> => {
   const paths = [...new Set(jobs.map(pathOf))];
-  const listing = await runListing(shell, [listCommand(paths, 0, ANY_DAYS)]);
-  if (listing === undefined) return false;
-  const files = listing.files
+  // The filter for read-only keys refuses a whole line for one path outside /var/log.
+  const groups = Map.groupBy(paths, (path) => path.startsWith('/var/log/')).values();
+  const listings = await Promise.all(
+    groups.map((group) => runListing(shell, [listCommand(group, 0, ANY_DAYS)])),
+  );
+  if (listings.includes(undefined)) return false;
+  const files = listings
+    .flatMap((listing) => listing?.files ?? [])
     .filter((file) => file.isReadable && jobs.some((job) => pathOf(job) === file.path && mayRead(job, file)))
     .map(asLogFile);
   const changedFiles = files.filter(({ path, writtenMs }) => {

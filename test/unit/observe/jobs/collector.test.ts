@@ -179,3 +179,15 @@ it('sends nothing while nothing happens, and only reads the log after a usual ru
   expect(jobIn(await read(snapshotAt(2)), 'slow')?.schedule).toBe('* * * * *');
   expect(node.asked).toEqual(['crontabs packages cron timers', 'cron']);
 });
+
+it('lists the outputs below /var/log in a command of their own, which a read-only key allows', async () => {
+  const { node, read } = jobsNode(
+    DEBIAN_13.replaceAll('echo slept', 'echo slept >> /srv/slow.log').replaceAll(
+      '&& /bin/weekly',
+      '&& /bin/weekly >> /var/log/weekly.log',
+    ),
+  );
+  await read();
+  const starts = node.others.flatMap((command) => /find -H (.*?) -maxdepth/u.exec(command)?.[1] ?? []);
+  expect(starts.toSorted()).toEqual(['/srv/slow.log', '/var/log/weekly.log']);
+});
