@@ -67,8 +67,9 @@ const isOver = (records: readonly LogLine[], templates: readonly string[], index
 const finalError = (lines: readonly LogLine[], isOk: boolean): LogLine | undefined => {
   const records = recordsOf(lines);
   const templates = records.map(({ text }) => templateOf(text));
-  const errorIndex = records.findLastIndex((record, index) => {
-    const isUsual = templates.indexOf(templateOf(record.text)) < index && !ADMISSION.test(record.text);
+  const errorIndex = records.findLastIndex((record) => {
+    const kind = templateOf(record.text);
+    const isUsual = templates.indexOf(kind) < templates.lastIndexOf(kind) && !ADMISSION.test(record.text);
     return reportsFailure(record) && counts(record.text, isOk || isUsual);
   });
   const isNearEnd = errorIndex >= 0 && records.length - 1 - errorIndex <= LINES_AFTER_ERROR;
