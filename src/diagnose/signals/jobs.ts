@@ -12,7 +12,7 @@ import { isFolded } from '../../model/topology/graph.ts';
 import { unitSet } from '../../model/topology/service-units.ts';
 import { serviceAt } from '../../model/topology/shared-unit-names.ts';
 import { CLD_EXITED, isActivating, isSystemUp, isUp, unitIn } from '../../model/unit-state.ts';
-import { isOsJob, lastEndedRun, runsWithUnit, unrepairedFailure } from '../health/job-results.ts';
+import { isOsJob, lastEndedRun, runsWithUnit, standingFailure } from '../health/job-results.ts';
 import { reasonText } from '../reasons/text.ts';
 import { resultText } from '../reasons/unit-end.ts';
 
@@ -66,7 +66,7 @@ const isNodeUp = ({ node, cluster }: Place): boolean => isSystemUp(cluster.facts
 const timerProblem = (job: JobFacts, isSystem: boolean, place: Place): JobProblem | undefined => {
   const { node, cluster } = place;
   const { runs, timer, source } = job;
-  const failure = runs[0]?.outcome === 'running' ? undefined : unrepairedFailure(job, runs);
+  const failure = standingFailure(job, runs, timer && unitIn(cluster.facts.units.get(node), timer.unit));
   if (failure !== undefined) {
     const isReported = cluster.nodes.get(node)?.failedUnits?.includes(timer?.unit ?? '');
     return { kind: 'failed', why: failureText(failure), atMs: failure.atMs, isReported };
@@ -88,7 +88,7 @@ const isCronDown = (place: Place): boolean => {
 const cronFailure = ({ runs, cron, isPackaged, name }: JobFacts): JobRun | undefined => {
   const run = lastEndedRun(runs);
   if (run?.outcome !== 'failed') return undefined;
-  if (isPackaged) return name.startsWith('cron.') ? run : undefined;
+  if (isPackaged && name.startsWith('cron.')) return run;
   return cron?.isGuarded && run.end?.execMainCode === CLD_EXITED && run.end.exitCode === 1 ? undefined : run;
 };
 
@@ -141,6 +141,12 @@ const evaluateJob = (facts: JobFacts, place: Place): JobState => {
   };
 };
 
+/** Numbers the jobs of a node whose commands differ only in their masked parts. */
+const withOwnKey = (job: JobState, index: number, jobs: readonly JobState[]): JobState => {
+  const twins = jobs.slice(0, index).filter(({ key }) => job.cron && key === job.key);
+  return twins.length === 0 ? job : { ...job, key: `${job.key} ${twins.length + 1}` };
+};
+
 /** A job that runs on one node of several, such as the primary, is skipped on the others on purpose. */
 const withoutStandbySkip = (job: JobState, copies: readonly JobState[]): JobState => {
   const runsElsewhere = copies.some((other) => other !== job && lastEndedRun(other.runs)?.outcome === 'ok');
@@ -161,6 +167,7 @@ export const jobsOf = oncePerCluster((cluster): ReadonlyMap<string, readonly Job
     if (facts === undefined) return [];
     return facts.jobs
       .map((job) => evaluateJob(job, { node, facts, cluster }))
+      .map(withOwnKey)
       .filter(({ timer, instance }) => !timer || instance || !ignored.has(timer.unit));
   });
   const groups = [...Map.groupBy(jobs, ({ key }) => key)].map(

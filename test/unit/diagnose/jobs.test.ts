@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { jobsJson, jobTable } from '../../../src/commands/status/jobs.ts';
 import type { Cluster } from '../../../src/model/cluster.ts';
 import type { NodeUnits, Observation, UnitFacts } from '../../../src/model/observation.ts';
+import { MESSAGE_IDS } from '../../../src/observe/jobs/script.ts';
 import { causeRow, treeRows } from '../../../src/state/tree/rows.ts';
 import { jobsFixture, jobsIn, timeOf } from '../../helpers/jobs.ts';
 import { topologyFromYaml } from './shop.ts';
@@ -92,10 +93,39 @@ describe('a backup that has failed before a reboot', () => {
     ]);
   });
 
-  it('is no alarm if it is a job of the operating system', async () => {
-    const answer = AFTER_REBOOT.replace('/etc/systemd/system/backup', '/usr/lib/systemd/system/backup');
-    expect((await clusterOf([answer.replaceAll('backup.', 'man-db.')])).headline.verdict).toBe('ok');
+  it('stays a warning when the next run has started', async () => {
+    const start = JSON.stringify({
+      __CURSOR: 's=1',
+      __REALTIME_TIMESTAMP: `${timeOf(AFTER_REBOOT) * 1000}`,
+      UNIT: 'backup.service',
+      MESSAGE_ID: MESSAGE_IDS.startDone,
+      MESSAGE: 'Started backup.service.',
+    });
+    const answer = AFTER_REBOOT.replace('plasmatop:runs\n', `$&${start}\n`);
+    expect((await jobsIn(answer)).jobs.find(({ name }) => name === 'backup')?.runs[0]?.outcome).toBe(
+      'running',
+    );
+    expect(summariesOf(await clusterOf([answer]))).toEqual(['Job backup has failed on node01: exit 2.']);
   });
+
+  it.each([
+    ['timeout', 1],
+    ['oom-kill', 1],
+    ['signal', 0],
+  ])('with the result %s has %i warnings if it came with a package', async (result, count) => {
+    const answer = AFTER_REBOOT.replace('/etc/systemd/system/backup', '/usr/lib/systemd/system/backup');
+    expect(summariesOf(await clusterOf([answer.replaceAll("'exit-code'", `'${result}'`)]))).toHaveLength(
+      count,
+    );
+  });
+
+  it.each(['man-db', 'dnf-makecache', 'motd-news', 'mdmonitor-oneshot'])(
+    'is no alarm if it is the stock job %s',
+    async (name) => {
+      const answer = AFTER_REBOOT.replace('/etc/systemd/system/backup', '/usr/lib/systemd/system/backup');
+      expect((await clusterOf([answer.replaceAll('backup.', `${name}.`)])).headline.verdict).toBe('ok');
+    },
+  );
 });
 
 describe('a timer', () => {
@@ -137,6 +167,27 @@ describe('cron', () => {
       'Cron job backup has failed on both nodes: exit 1.',
       'cron rejects /etc/cron.d/export on both nodes: bad hour.',
     ]);
+  });
+
+  it('tells jobs apart that differ only in a masked path', async () => {
+    const answer = FAILING_CRON.replaceAll(
+      'pg_dump shop -f /backup/shop.sql',
+      'wget https://ex.com/one',
+    ).replace(/^\/etc\/cron.d\/backup:.*\n/mu, (line) => line + line.replace('/one', '/two'));
+    const rows = jobTable(await clusterOf([answer])).filter((line) => line.startsWith('wget'));
+    expect(rows.map((line) => line.split(/ +/u)[1]).toSorted()).toEqual(['failed', 'idle']);
+  });
+
+  it("reports a package's job, unless only its test has failed", async () => {
+    const packaged = FAILING_CRON.replace('/etc/cron.d/.placeholder', '/etc/cron.d/backup');
+    const guarded = packaged.replaceAll('pg_dump shop', 'test -x /usr/bin/pg_dump && pg_dump shop');
+    const hasFailed = async (answer: string) =>
+      summariesOf(await clusterOf([answer]))
+        .join()
+        .includes('has failed');
+    expect(await hasFailed(packaged)).toBe(true);
+    expect(await hasFailed(guarded)).toBe(false);
+    expect(await hasFailed(guarded.replace('exit status 1', 'exit status 2'))).toBe(true);
   });
 
   it('has no finding for exit 1 of a line that begins with a test', async () => {
