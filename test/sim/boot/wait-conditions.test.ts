@@ -283,7 +283,10 @@ describe('a permanent failure', () => {
       });
       expect(evaluateGoalIn(second, serviceGoal(second, 'chainfire'), memory).outcome.kind).toBe('met');
     }
-    expect(evaluateOverTwoSnapshots({ iam: failed }, healthyGoal).outcome.kind).toBe('met');
+    const iamGoal = (world: World) => serviceGoal(world, 'iam');
+    expect(evaluateOverTwoSnapshots({ iam: failed }, iamGoal).outcome.kind).toBe('met');
+    // The header warns about the unit, so the cluster is not healthy either.
+    expect(evaluateOverTwoSnapshots({ iam: failed }, healthyGoal).outcome.kind).toBe('not-yet');
   });
 
   test('a stopped service is no permanent failure for the goal "healthy", because an operator may start the service again', () => {
