@@ -64,7 +64,10 @@ const MAX_LOGS = 400;
 /** A unit with this many starts within this time is a routine job, whose starts announce no change. */
 const FREQUENT_JOB = { starts: 8, withinMs: 3_600_000 };
 
-/** Every ssh login, including our own, makes these units log. systemd's lines about itself only repeat the changes. */
+/**
+ * Every ssh login, including our own, makes these units log. systemd's lines about itself only repeat the changes. The
+ * faults of sshd have a source of their own (logs/sshd-faults.ts).
+ */
 export const LOGIN_UNITS =
   /^(?:session-\w+\.scope|user(?:-runtime-dir)?@|user-\d+\.slice|sshd?[.@]|systemd-logind\.|\(sshd|init\.scope)|^user\/.*\.(?:socket|target|slice|scope)$/u;
 /** A unit that calls sudo gets sudo's lines into its own log. Their arguments may hold secrets. */

@@ -7,6 +7,7 @@ import { ACCESS_STATUS, reportsFailure, severityOf } from '../../logs/error-line
 import { redactLogLine } from '../../logs/file-lines.ts';
 import { ERROR, WARNING } from '../../logs/log-types.ts';
 import { messageOf } from '../../logs/message.ts';
+import { SSHD_SOURCE } from '../../logs/sshd-faults.ts';
 import { type Group, groupsOf } from '../../model/collections.ts';
 import type { NewLine } from '../../model/log.ts';
 import type { LogLine } from '../../model/observation.ts';
@@ -74,9 +75,11 @@ const candidateOf = (sourceKind: SourceKind, siblings: readonly SourceKind[], no
   const [first] = episodes;
   const last = episodes.at(-1);
   if (first === undefined || last === undefined || isRoutine(episodes)) return undefined;
-  // All lines of a unit's first run are new, and its steady ones are its work.
-  const isRepeating =
-    keepsRepeating(last, nowMs) && siblings.some((other) => last.fromMs - firstMsOf(other) >= MIN_PAST_MS);
+  // All lines of a unit's first run are new, and its steady ones are its work. Of sshd, only the faults are kept.
+  const hasEarlierLines =
+    kinds[0].quote.unit === SSHD_SOURCE ||
+    siblings.some((other) => last.fromMs - firstMsOf(other) >= MIN_PAST_MS);
+  const isRepeating = hasEarlierLines && keepsRepeating(last, nowMs);
   const isLatest = isRepeating || isFailure(kinds[0].quote) || last === first;
   const { fromMs, count } = isLatest ? last : { ...first, count: first.count + last.count };
   const line = kinds.flatMap(({ openings }) => openings).find(({ atMs }) => atMs === fromMs);

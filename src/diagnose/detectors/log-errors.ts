@@ -5,11 +5,12 @@
  */
 
 import { messageOf } from '../../logs/message.ts';
+import { SSHD_FATAL, SSHD_SOURCE } from '../../logs/sshd-faults.ts';
 import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
 import { groupsOf } from '../../model/collections.ts';
-import { instanceSubject } from '../../model/finding.ts';
-import { isUnhealthy, membersOf, suspectInstances } from '../../model/lookup.ts';
-import { activeMaintenance } from '../../model/maintenance-windows.ts';
+import { instanceSubject, nodeSubject } from '../../model/finding.ts';
+import { isSshUp, isUnhealthy, membersOf, suspectInstances } from '../../model/lookup.ts';
+import { activeMaintenance, maintenanceFor } from '../../model/maintenance-windows.ts';
 import { formatClock } from '../../model/text/durations.ts';
 import { plural } from '../../model/text/phrases.ts';
 import { isSystemOrJob, serviceByName, serviceTitle } from '../../model/topology/graph.ts';
@@ -137,6 +138,38 @@ const describeErrors = (
   };
 };
 
+/**
+ * Describes a new error with which sshd keeps ending connections. An error that ends none is only in the list of what
+ * is new, because a login that works may cause it, such as our own.
+ */
+const describeSshdFaults = (cluster: ClusterHealth): readonly Detection[] => {
+  const faults = [...cluster.nodes.keys()].flatMap((node) => {
+    const line = cluster.facts.logErrors
+      .get(node)
+      ?.newLines?.find(
+        ({ unit, priority, isRepeating }) => unit === SSHD_SOURCE && priority <= SSHD_FATAL && isRepeating,
+      );
+    return line && isSshUp(cluster, node) && !maintenanceFor(cluster, nodeSubject(node), LOG_ERRORS)
+      ? { ...line, node }
+      : [];
+  });
+  const [first] = faults.toSorted((one, other) => one.atMs - other.atMs);
+  if (first === undefined) return [];
+  return [
+    {
+      subjects: faults.map(({ node }) => nodeSubject(node)),
+      subjectLabel: SSHD_SOURCE,
+      variant: SSHD_SOURCE,
+      summary: ({ place }) => `sshd keeps ending connections with a new error on ${place}.`,
+      impact: 'Some logins or file transfers fail. See: journalctl -p crit',
+      detail: first.text,
+      sinceMs: first.atMs,
+      predatesConsole: first.atMs <= cluster.facts.startedAtMs,
+      changeInterval: { fromMs: first.atMs, toMs: first.atMs },
+    },
+  ];
+};
+
 /** Reports one finding for each service whose healthy instances log new errors, the most likely cause first. */
 export const logErrors: Detector = {
   kind: LOG_ERRORS,
@@ -149,12 +182,13 @@ export const logErrors: Detector = {
   detect: (cluster) => {
     const errors = logErrorsOf(cluster).filter((error) => isReported(error, cluster));
     const byService = Map.groupBy(errors, ({ name }) => name);
-    return [...byService].map(([service, serviceErrors]): Detection => {
+    const ofServices = [...byService].map(([service, serviceErrors]): Detection => {
       const costlyErrors = serviceErrors.filter(({ lostLines }) => lostLines !== undefined);
       return costlyErrors.length > 0
         ? describeLostWork(service, costlyErrors, cluster)
         : describeErrors(service, serviceErrors, byService.size - 1, cluster);
     });
+    return [...ofServices, ...describeSshdFaults(cluster)];
   },
 };
 

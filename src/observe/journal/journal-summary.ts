@@ -4,8 +4,9 @@
  */
 
 import { EPISODE_PAUSE_MS } from '../../analyse/log-history/kinds.ts';
-import { parseRecord } from '../../logs/journal-record.ts';
+import { type JournalRecord, parseRecord } from '../../logs/journal-record.ts';
 import { SUDO_SOURCE } from '../../logs/log-types.ts';
+import { isFaultOfSshd, SSHD_SOURCE } from '../../logs/sshd-faults.ts';
 import type { LineEpisode } from '../../model/measurement-schema.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { isSystemUnit } from '../../model/topology/service-units.ts';
@@ -46,7 +47,15 @@ export const SUMMARY_SCRIPT = asOneLine(`
 const EPISODE_LINE = /^(\d{1,9}) (\d{1,18}) (\{.*)$/u;
 const LAST_LINE = /^read (\d{1,9}) (\d{1,18})$/u;
 const SYSTEM_SERVICE = /^(?!user[@/]|user-runtime-dir@).*\.service$/u;
+const SSHD_PROGRAMS: readonly unknown[] = ['sshd', 'sshd-session'];
 const ANY_UNIT = { has: (): boolean => true };
+
+/** Any account may log under sshd's name, but not as root. The uncut message is needed, because `[preauth]` is last. */
+const reportsFaultOfSshd = ({ fields: { SYSLOG_IDENTIFIER, _UID, MESSAGE } }: JournalRecord): boolean =>
+  SSHD_PROGRAMS.includes(SYSLOG_IDENTIFIER) &&
+  _UID === '0' &&
+  typeof MESSAGE === 'string' &&
+  isFaultOfSshd(MESSAGE);
 
 const parseEpisode = (text: string): LineEpisode | [] => {
   const [, count, lastUs, json = ''] = EPISODE_LINE.exec(text) ?? [];
@@ -56,6 +65,7 @@ const parseEpisode = (text: string): LineEpisode | [] => {
   // cron logs each `crontab -l`, with which plasmatop reads the account's own jobs.
   if (record?.fields.SYSLOG_IDENTIFIER === 'crontab' && line.text.includes(') LIST (')) return [];
   const times = { count: Number(count), lastMs: Math.floor(Number(lastUs) / 1000) };
+  if (record && reportsFaultOfSshd(record)) return { line: { ...line, unit: SSHD_SOURCE }, ...times };
   if (record?.fields.SYSLOG_IDENTIFIER !== 'sudo')
     return { line: { ...line, unit: sanitiseLine(line.unit, UNIT_CHARS) }, ...times };
   // Only the time of a call is kept, because its arguments may hold secrets, and its author has not been verified.

@@ -90,3 +90,13 @@ test('an error beside which the work goes on leaves the cluster healthy, but exc
     { kind: 'log-errors', role: 'anomaly' },
   ]);
 });
+
+test('a new error of sshd is an anomaly only while it keeps ending connections', () => {
+  const text = 'bad ownership or modes for chroot directory "/srv/sftp/acme"';
+  const line = { unit: 'sshd', atMs: START_MS, text, priority: 2, count: 5, isRepeating: true };
+  expect(evaluateWith({ newLines: [line] }, ['node02']).findings).toMatchObject([
+    { role: 'anomaly', summary: 'sshd keeps ending connections with a new error on node02.', detail: text },
+  ]);
+  expect(evaluateWith({ newLines: [{ ...line, isRepeating: false }] }).findings).toEqual([]);
+  expect(evaluateWith({ newLines: [{ ...line, priority: 3 }] }).findings).toEqual([]);
+});
