@@ -158,6 +158,7 @@ const describeSshdFaults = (cluster: ClusterHealth): readonly Detection[] => {
   return [
     {
       subjects: faults.map(({ node }) => nodeSubject(node)),
+      services: [SSHD_SOURCE],
       subjectLabel: SSHD_SOURCE,
       variant: SSHD_SOURCE,
       summary: ({ place }) => `sshd keeps ending connections with a new error on ${place}.`,

@@ -5,6 +5,7 @@
 
 import { EPISODE_PAUSE_MS } from '../../analyse/log-history/kinds.ts';
 import { type JournalRecord, parseRecord } from '../../logs/journal-record.ts';
+import { templateOf } from '../../logs/line-kind.ts';
 import { SUDO_SOURCE } from '../../logs/log-types.ts';
 import { isFaultOfSshd, SSHD_SOURCE } from '../../logs/sshd-faults.ts';
 import type { LineEpisode } from '../../model/measurement-schema.ts';
@@ -72,12 +73,35 @@ const parseEpisode = (text: string): LineEpisode | [] => {
   return line.text.includes('COMMAND=') ? { line: { ...line, unit: SUDO_SOURCE, text: '' }, ...times } : [];
 };
 
+/**
+ * The node counts a fault of sshd once for each unit that the journal has assigned it to. The history would take such
+ * overlapping episodes for two readings of the same lines, so they are added up. `episodes` are oldest first.
+ */
+const withJoinedSshdFaults = (episodes: readonly LineEpisode[]): LineEpisode[] => {
+  const joined: LineEpisode[] = [];
+  for (const episode of episodes) {
+    const { line, count, lastMs } = episode;
+    const overlaps = (other: LineEpisode): boolean =>
+      other.line.unit === SSHD_SOURCE &&
+      other.lastMs >= line.atMs &&
+      templateOf(other.line.text) === templateOf(line.text);
+    const index = line.unit === SSHD_SOURCE ? joined.findIndex(overlaps) : -1;
+    const earlier = joined[index];
+    if (earlier === undefined) joined.push(episode);
+    else
+      joined[index] = { ...earlier, count: earlier.count + count, lastMs: Math.max(earlier.lastMs, lastMs) };
+  }
+  return joined;
+};
+
 /** Parses the output of `SUMMARY_SCRIPT`; undefined if it is incomplete. Times are on the node's wall clock, ms. */
 export const parseSummary = (lines: Lines) => {
   const [, entries, oldestUs] = LAST_LINE.exec(lines.findLast(Boolean) ?? '') ?? [];
   if (entries === undefined) return undefined;
   return {
-    episodes: lines.flatMap(parseEpisode).toSorted((one, other) => one.line.atMs - other.line.atMs),
+    episodes: withJoinedSshdFaults(
+      lines.flatMap(parseEpisode).toSorted((one, other) => one.line.atMs - other.line.atMs),
+    ),
     isFull: Number(entries) >= MAX_ENTRIES,
     oldestMs: Number(entries) === 0 ? undefined : Math.floor(Number(oldestUs) / 1000),
   };

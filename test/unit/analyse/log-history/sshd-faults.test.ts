@@ -33,6 +33,12 @@ it('counts a fault as one kind, whether the journal names the scope of its login
   expect(newLinesAfter(entries, NOW_MS + 60_000)[0]?.isRepeating).toBeUndefined();
 });
 
+it('adds up the overlapping episodes that the node has counted for different units', () => {
+  const threeTimes = (text: string): string => text.replace(/^1 \d+/u, `3 ${NOW_MS * 1000}`);
+  const entries = [entry(35, CHROOT), entry(28, CHROOT, { _SYSTEMD_UNIT: 'session-c4.scope' })];
+  expect(parseSummary([...entries.map(threeTimes), 'read 6 1'])?.episodes).toMatchObject([{ count: 6 }]);
+});
+
 it('lists a fault whose path has a word of the harmless lines', () => {
   expect(newLinesAfter([entry(7, CHROOT.replace('acme', 'channel'))])).toHaveLength(1);
 });
