@@ -4,8 +4,10 @@
  */
 
 import { EPISODE_PAUSE_MS } from '../../analyse/log-history/kinds.ts';
-import { parseRecord } from '../../logs/journal-record.ts';
+import { type JournalRecord, parseRecord } from '../../logs/journal-record.ts';
+import { templateOf } from '../../logs/line-kind.ts';
 import { SUDO_SOURCE } from '../../logs/log-types.ts';
+import { isFaultOfSshd, SSHD_SOURCE } from '../../logs/sshd-faults.ts';
 import type { LineEpisode } from '../../model/measurement-schema.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { isSystemUnit } from '../../model/topology/service-units.ts';
@@ -46,7 +48,15 @@ export const SUMMARY_SCRIPT = asOneLine(`
 const EPISODE_LINE = /^(\d{1,9}) (\d{1,18}) (\{.*)$/u;
 const LAST_LINE = /^read (\d{1,9}) (\d{1,18})$/u;
 const SYSTEM_SERVICE = /^(?!user[@/]|user-runtime-dir@).*\.service$/u;
+const SSHD_PROGRAMS: readonly unknown[] = ['sshd', 'sshd-session'];
 const ANY_UNIT = { has: (): boolean => true };
+
+/** Any account may log under sshd's name, but not as root. The uncut message is needed, because `[preauth]` is last. */
+const reportsFaultOfSshd = ({ fields: { SYSLOG_IDENTIFIER, _UID, MESSAGE } }: JournalRecord): boolean =>
+  SSHD_PROGRAMS.includes(SYSLOG_IDENTIFIER) &&
+  _UID === '0' &&
+  typeof MESSAGE === 'string' &&
+  isFaultOfSshd(MESSAGE);
 
 const parseEpisode = (text: string): LineEpisode | [] => {
   const [, count, lastUs, json = ''] = EPISODE_LINE.exec(text) ?? [];
@@ -56,10 +66,32 @@ const parseEpisode = (text: string): LineEpisode | [] => {
   // cron logs each `crontab -l`, with which plasmatop reads the account's own jobs.
   if (record?.fields.SYSLOG_IDENTIFIER === 'crontab' && line.text.includes(') LIST (')) return [];
   const times = { count: Number(count), lastMs: Math.floor(Number(lastUs) / 1000) };
+  if (record && reportsFaultOfSshd(record)) return { line: { ...line, unit: SSHD_SOURCE }, ...times };
   if (record?.fields.SYSLOG_IDENTIFIER !== 'sudo')
     return { line: { ...line, unit: sanitiseLine(line.unit, UNIT_CHARS) }, ...times };
   // Only the time of a call is kept, because its arguments may hold secrets, and its author has not been verified.
   return line.text.includes('COMMAND=') ? { line: { ...line, unit: SUDO_SOURCE, text: '' }, ...times } : [];
+};
+
+/**
+ * The node counts a fault of sshd once for each unit that the journal has assigned it to. The history would take such
+ * overlapping episodes for two readings of the same lines, so they are added up. `episodes` are oldest first.
+ */
+const withJoinedSshdFaults = (episodes: readonly LineEpisode[]): LineEpisode[] => {
+  const joined: LineEpisode[] = [];
+  for (const episode of episodes) {
+    const { line, count, lastMs } = episode;
+    const overlaps = (other: LineEpisode): boolean =>
+      other.line.unit === SSHD_SOURCE &&
+      other.lastMs >= line.atMs &&
+      templateOf(other.line.text) === templateOf(line.text);
+    const index = line.unit === SSHD_SOURCE ? joined.findIndex(overlaps) : -1;
+    const earlier = joined[index];
+    if (earlier === undefined) joined.push(episode);
+    else
+      joined[index] = { ...earlier, count: earlier.count + count, lastMs: Math.max(earlier.lastMs, lastMs) };
+  }
+  return joined;
 };
 
 /** Parses the output of `SUMMARY_SCRIPT`; undefined if it is incomplete. Times are on the node's wall clock, ms. */
@@ -67,7 +99,9 @@ export const parseSummary = (lines: Lines) => {
   const [, entries, oldestUs] = LAST_LINE.exec(lines.findLast(Boolean) ?? '') ?? [];
   if (entries === undefined) return undefined;
   return {
-    episodes: lines.flatMap(parseEpisode).toSorted((one, other) => one.line.atMs - other.line.atMs),
+    episodes: withJoinedSshdFaults(
+      lines.flatMap(parseEpisode).toSorted((one, other) => one.line.atMs - other.line.atMs),
+    ),
     isFull: Number(entries) >= MAX_ENTRIES,
     oldestMs: Number(entries) === 0 ? undefined : Math.floor(Number(oldestUs) / 1000),
   };
