@@ -8,13 +8,13 @@ import type { Shape } from './schema.ts';
 const runSchema = z.object({
   /** When the run began (cron) or ended (a timer). */
   atMs: z.number(),
-  /** `ran`: the run has ended, and its exit status was not logged. */
+  /** `ran`: the run has ended, and its exit status was not logged, or is belied by its `error`. */
   outcome: z.enum(['ok', 'ran', 'running', 'failed', 'skipped']),
   /** How a failed run has ended, in the terms of `UnitEnd`. */
   end: z
     .object({ result: z.string(), exitCode: z.number().optional(), execMainCode: z.number().optional() })
     .optional(),
-  /** For a failed run of a timer: its InvocationID, and the error that it has logged. */
+  /** For a run of a timer: its InvocationID, and the error that it has logged. */
   invocation: z.string().optional(),
   error: z.string().optional(),
   /** What has skipped the run, such as `ConditionPathExists=/mnt/usb`. */
@@ -53,6 +53,8 @@ const jobSchema = z.object({
       command: z.string(),
       /** The command begins with a test, so that exit status 1 may only mean that there was nothing to do. */
       isGuarded: z.literal(true).optional(),
+      /** One of the node's `refusals` concerns the job. */
+      isRefused: z.literal(true).optional(),
       /** The last time of the schedule, if cron's log covers it and has no start of the job. */
       missedMs: z.number().optional(),
       output: outputSchema.optional(),
@@ -65,9 +67,23 @@ const rejectionSchema = z.object({ source: z.string(), why: z.string(), atMs: z.
 /** A crontab that cron ignores, wholly or in part. `atMs` is the time of the file's last change. */
 export type CrontabRejection = Shape<typeof rejectionSchema>;
 
+const refusalSchema = z.object({
+  /** Absent if the log does not name it. */
+  account: z.string().optional(),
+  /** The password or the account has expired, pam_access denies it, or the account is unknown. */
+  cause: z.enum(['password', 'account', 'access', 'unknown', 'other']),
+  /** The words of the log. */
+  text: z.string(),
+  atMs: z.number(),
+});
+/** cron's last refusal to start a job of an account, none of whose jobs has started since. */
+export type CronRefusal = Shape<typeof refusalSchema>;
+
 export const jobsSchema = z.object({
   jobs: z.array(jobSchema),
   rejections: z.array(rejectionSchema),
+  /** Absent if there are none. */
+  refusals: z.array(refusalSchema).optional(),
   /** Absent if the node has neither a unit nor a process of cron. */
   daemon: z.object({ unit: z.string(), isRunning: z.boolean() }).optional(),
 });

@@ -24,15 +24,16 @@ export const answerAfter = (answer: string, seconds: number): string =>
 
 /**
  * A node that gives `node.answer` to the script, and whose clock agrees with ours. `asked` has the script's subjects, and
- * `others` has the other commands.
+ * `others` has the other commands, of which journalctl gets `node.journal`.
  */
 export const jobsNode = (answer: string) => {
-  const node = { answer, nowMs: timeOf(answer), asked: [] as string[], others: [] as string[] };
+  const node = { answer, journal: '', nowMs: timeOf(answer), asked: [] as string[], others: [] as string[] };
   const run = async (command: readonly string[] | string) => {
     const scriptIndex = typeof command === 'string' ? -1 : command.indexOf(JOBS_SCRIPT);
     if (scriptIndex >= 0) node.asked.push([command.slice(scriptIndex + 3)].flat().join(' '));
     else node.others.push([command].flat().join(' '));
-    const stdout = scriptIndex >= 0 ? node.answer : '';
+    const otherOutput = command.includes('journalctl') ? node.journal : '';
+    const stdout = scriptIndex >= 0 ? node.answer : otherOutput;
     return { ok: true, exitCode: 0, stdout, stderr: '', truncated: false, durationMs: 1 };
   };
   const clock = { ...systemClock, now: () => node.nowMs, monotonic: () => node.nowMs };
@@ -40,4 +41,8 @@ export const jobsNode = (answer: string) => {
   return { node, read: async (...options: Parameters<typeof read>) => (await read(...options)) as NodeJobs };
 };
 
-export const jobsIn = (answer: string): Promise<NodeJobs> => jobsNode(answer).read();
+export const jobsIn = (answer: string, journal = ''): Promise<NodeJobs> => {
+  const { node, read } = jobsNode(answer);
+  node.journal = journal;
+  return read();
+};

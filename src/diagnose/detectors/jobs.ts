@@ -5,8 +5,9 @@
 
 import type { ClusterHealth } from '../../model/cluster.ts';
 import { instanceSubject, nodeSubject } from '../../model/finding.ts';
+import type { CronRefusal } from '../../model/job-schema.ts';
 import { listNames } from '../../model/text/name-lists.ts';
-import { type JobProblem, type JobState, jobsOf } from '../signals/jobs.ts';
+import { type JobProblem, type JobState, jobsOf, refusalText } from '../signals/jobs.ts';
 import type { Detection, Detector, DetectorDescription } from './detector.ts';
 
 const IMPACT = 'The work of the job is not done. No service is known to suffer.';
@@ -92,13 +93,43 @@ const rejectedCrontabs = ({ facts, nodes }: ClusterHealth): readonly Detection[]
   );
 };
 
+const refusalAdvice = ({ account = 'ACCOUNT', cause }: CronRefusal, nodes: string): string =>
+  ({
+    password: `renew the password on ${nodes}, or run chage -M -1 -d today ${account}`,
+    account: `run chage -E -1 ${account} on ${nodes}, or remove its jobs`,
+    access: `allow ${account} to use cron in /etc/security/access.conf on ${nodes}`,
+    unknown: `remove its jobs on ${nodes}, or create the account and restart cron`,
+    other: `read journalctl -t CRON -t crond on ${nodes}, and check cron's file in /etc/pam.d`,
+  })[cause];
+
+const refusedAccounts = ({ facts, nodes }: ClusterHealth): readonly Detection[] => {
+  const refusals = [...facts.jobs].flatMap(([node, { refusals: ofNode = [] }]) =>
+    nodes.get(node)?.reachable ? ofNode.map((refusal) => ({ ...refusal, node })) : [],
+  );
+  return [...Map.groupBy(refusals, (one) => `${one.account} ${refusalText(one)}`).values()].flatMap((group) =>
+    group.slice(0, 1).map((refusal): Detection => {
+      const jobs = `jobs of ${refusal.account ?? 'an account'}`;
+      return {
+        subjects: group.map(({ node }) => nodeSubject(node)),
+        subjectLabel: jobs,
+        variant: jobs,
+        why: `cron has refused the ${jobs}: ${refusalText(refusal)}`,
+        sinceMs: refusal.atMs,
+        summary: ({ place }) => `cron has refused the ${jobs} on ${place}: ${refusalText(refusal)}.`,
+        impact: IMPACT,
+        advice: (subjects) => refusalAdvice(refusal, subjects.nodes),
+      };
+    }),
+  );
+};
+
 export const JOB_DETECTORS: readonly Detector[] = [
   jobDetector(
     {
       kind: 'job-failed',
       title: 'Job failed',
       condition:
-        'The last run of a cron job, or of a timer whose unit is not watched, has failed or has written a new error to its output file.',
+        'The last run of a cron job, or of a timer whose unit is not watched, has failed. Or the last run of any job has written a new error to its output file or its journal.',
     },
     'failed',
     { predicates: ['has failed', 'have failed'], label: 'failed', advice: failureAdvice },
@@ -106,10 +137,11 @@ export const JOB_DETECTORS: readonly Detector[] = [
   {
     kind: 'crontab-rejected',
     title: 'Crontab rejected',
-    condition: 'cron ignores a crontab or one of its lines, because of its syntax, its owner or its mode.',
+    condition:
+      'cron ignores a crontab or one of its lines, because of its syntax, its owner or its mode. Or it refuses to start the jobs of an account, as when its password has expired.',
     role: 'warning',
     isAboutJob: true,
-    detect: rejectedCrontabs,
+    detect: (cluster) => [...rejectedCrontabs(cluster), ...refusedAccounts(cluster)],
   },
   jobDetector(
     {

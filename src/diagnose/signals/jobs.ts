@@ -5,7 +5,7 @@
 
 import type { ClusterHealth, InstanceState, Verdict } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import type { JobFacts, JobRun, NodeJobs } from '../../model/job-schema.ts';
+import type { CronRefusal, JobFacts, JobRun, NodeJobs } from '../../model/job-schema.ts';
 import { instanceAt, oncePerCluster } from '../../model/lookup.ts';
 import { formatTimeOfDay } from '../../model/text/durations.ts';
 import { isFolded } from '../../model/topology/graph.ts';
@@ -92,6 +92,16 @@ const cronFailure = ({ runs, cron, isPackaged, name }: JobFacts): JobRun | undef
   return cron?.isGuarded && run.end?.execMainCode === CLD_EXITED && run.end.exitCode === 1 ? undefined : run;
 };
 
+/** Why cron has refused to start the jobs of an account. */
+export const refusalText = ({ account = 'the account', cause, text }: CronRefusal): string =>
+  ({
+    password: `the password of ${account} has expired`,
+    account: `the account ${account} has expired`,
+    access: `pam_access denies ${account}`,
+    unknown: `there is no account ${account}`,
+    other: `PAM says "${text}"`,
+  })[cause];
+
 const cronProblem = (job: JobFacts, place: Place): JobProblem | undefined => {
   const { facts, cluster } = place;
   const { missedMs, output } = job.cron ?? {};
@@ -100,6 +110,9 @@ const cronProblem = (job: JobFacts, place: Place): JobProblem | undefined => {
   // cronie ignores only the bad line of a file.
   if (rejection !== undefined && (lastRun?.atMs ?? 0) <= rejection.atMs)
     return { kind: 'rejected', why: rejection.why, atMs: rejection.atMs, isReported: true };
+  const refusal = facts.refusals?.find(({ account }) => job.cron?.isRefused && account === job.cron.user);
+  if (refusal !== undefined && !job.isPackaged)
+    return { kind: 'rejected', why: refusalText(refusal), atMs: refusal.atMs, isReported: true };
   const failure = cronFailure(job);
   if (failure !== undefined || output?.error !== undefined) {
     const why = failureText({ end: failure?.end, error: output?.error });
@@ -115,6 +128,14 @@ const cronProblem = (job: JobFacts, place: Place): JobProblem | undefined => {
   return { kind: 'overdue', why, atMs: missedMs };
 };
 
+/** The error of a run with the exit status 0. It stands until the log of a later run has been read. */
+const hiddenFailure = ({ timer, runs }: JobFacts): JobProblem | undefined => {
+  const run = runs.find(({ outcome }) => outcome !== 'running' && outcome !== 'skipped');
+  return timer && run?.outcome === 'ran'
+    ? { kind: 'failed', why: failureText(run), atMs: run.atMs }
+    : undefined;
+};
+
 const evaluateJob = (facts: JobFacts, place: Place): JobState => {
   const { node, cluster } = place;
   const { timer, cron, name, source, schedule } = facts;
@@ -124,9 +145,10 @@ const evaluateJob = (facts: JobFacts, place: Place): JobState => {
   const isSystem = service ? isFolded(service) : facts.isPackaged === true || isOsJob(facts);
   const ownProblem = timer ? timerProblem(job, isSystem, place) : cronProblem(job, place);
   // The snapshot of a watched unit is newer than the facts of its job.
-  const problem = instance
+  const statedProblem = instance
     ? (problemOfInstance(instance) ?? (ownProblem?.kind === 'skipped' ? ownProblem : undefined))
     : ownProblem;
+  const problem = statedProblem ?? (isSystem ? undefined : hiddenFailure(facts));
   const verdict = problem ? 'degraded' : 'ok';
   return {
     ...job,

@@ -8,6 +8,7 @@ import type { JobRun } from '../../model/job-schema.ts';
 import { CLD_EXITED, CLD_KILLED, isRunning } from '../../model/unit-state.ts';
 import type { Lines } from '../collect/parts.ts';
 import { blocksIn, pairsIn } from '../systemd/properties.ts';
+import { type LoggedRefusal, newestRefusals, parseRefusal } from './refusals.ts';
 
 export type CronDaemon = {
   readonly unit: string;
@@ -55,6 +56,8 @@ export type CronLog = {
   readonly jobs: ReadonlyMap<string, LoggedJob>;
   /** The most specific complaint about a file comes first. */
   readonly rejections: readonly LoggedRejection[];
+  /** The last refusal to start a job, for each account. */
+  readonly refusals: readonly LoggedRefusal[];
   /** The log has lines that are not about a run, such as those of a start of the daemon or a changed crontab. */
   readonly hasRemarks?: boolean;
   /** By account: when its crontab was last replaced or deleted. */
@@ -125,7 +128,7 @@ export const parseCronLog = (texts: Lines, nowMs: number, daemon: CronDaemon | u
     const runs = [...(jobs.get(key)?.runs ?? []), runOf(line, lines[index + 1], nowMs, daemon)];
     jobs.set(key, { user, command: command.trim(), runs });
   }
-  const { other = [], edit = [], oldest = [] } = Object.groupBy(lines, ({ kind }) => kind);
+  const { other = [], refusal = [], edit = [], oldest = [] } = Object.groupBy(lines, ({ kind }) => kind);
   const rejections = REJECTIONS.flatMap((pattern) =>
     other.flatMap(({ text, atMs }): LoggedRejection | [] => {
       const { name, why = '' } = pattern.exec(text)?.groups ?? {};
@@ -134,6 +137,9 @@ export const parseCronLog = (texts: Lines, nowMs: number, daemon: CronDaemon | u
         : { source: sourceOf(name), why: why.toLowerCase().replace('eof', 'EOF'), atMs };
     }),
   );
+  const refusals = [...refusal, ...other.filter(({ text }) => text.startsWith('('))]
+    .flatMap(({ text, atMs }) => parseRefusal(text, atMs))
+    .toSorted((a, b) => b.atMs - a.atMs);
   // The lines are newest first, and the last entry for a key wins.
   const edits = edit.toReversed().flatMap(({ text, atMs }) => {
     const account = /\((\S{1,255})\)$/u.exec(text)?.[1];
@@ -142,8 +148,9 @@ export const parseCronLog = (texts: Lines, nowMs: number, daemon: CronDaemon | u
   return {
     jobs,
     rejections,
+    refusals: newestRefusals(refusals),
     edits: new Map(edits),
-    hasRemarks: other.length + edit.length > 0,
+    hasRemarks: other.length + edit.length + refusals.length > 0,
     fromMs: oldest[0]?.atMs,
   };
 };

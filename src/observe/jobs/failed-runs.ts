@@ -23,10 +23,12 @@ export const withRunErrors = async (
   errors: RunErrors,
 ): Promise<readonly JobFacts[]> => {
   const failures = jobs.flatMap((job) => {
-    const { invocation, boot } = failedRunOf(job) ?? {};
+    const { invocation, boot, outcome } = failedRunOf(job) ?? {};
     const { unit = '' } = job.timer ?? {};
     const isCovered = boot === snapshot?.bootId?.replaceAll('-', '') && units.includes(unit);
-    return invocation === undefined || isCovered || job.isPackaged ? [] : { unit, invocation };
+    return outcome !== 'failed' || invocation === undefined || isCovered || job.isPackaged
+      ? []
+      : { unit, invocation };
   });
   for (const known of errors.keys())
     if (failures.every(({ invocation }) => invocation !== known)) errors.delete(known);

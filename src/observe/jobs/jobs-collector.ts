@@ -13,7 +13,9 @@ import { type CronReading, cronJobsOf, parseChanges, rejectionsOf } from './cron
 import { type CronLog, crontabOf, jobKey, parseCronLog, parseDaemon } from './cron-log.ts';
 import { type CrontabEntry, parseCrontab, parseCrontabs } from './crontab.ts';
 import { type RunErrors, withRunErrors } from './failed-runs.ts';
+import { withHiddenErrors } from './hidden-errors.ts';
 import { type OutputCache, withOutputs } from './output.ts';
+import { newestRefusals, withRefusals } from './refusals.ts';
 import { withNewRuns } from './runs.ts';
 import { type JobsAnswer, jobsCommand, MORE_ENTRIES, parseJobsAnswer, type Subject } from './script.ts';
 import { parseTimerRuns, parseTimers, type TimerJob } from './timers.ts';
@@ -52,6 +54,7 @@ type State = {
   own?: { readonly entries: readonly CrontabEntry[]; readonly version: string };
   readonly outputs: OutputCache;
   readonly runErrors: RunErrors;
+  readonly hiddenErrors: RunErrors;
   result?: NodeJobs;
 };
 
@@ -80,16 +83,18 @@ const newsOf = (scheduler: Scheduler, run: CollectorRun, { units }: NodeUnits): 
 
 const hasTrouble = ({ runs: [last], timer, cron }: JobFacts): boolean =>
   ['failed', 'skipped'].includes(last?.outcome ?? '') ||
-  Boolean(timer?.isStopped ?? cron?.missedMs ?? cron?.output?.error);
+  Boolean(last?.error ?? timer?.isStopped ?? cron?.missedMs ?? cron?.output?.error);
 
 /** Such a failure must be read from the journal soon, because a reboot would erase it from the snapshot. */
 const hasUnitFailed = ({ timer }: JobFacts, { units }: NodeUnits): boolean =>
   units.some((unit) => unit.unit === timer?.unit && hasFailed(unit));
 
 const hasCronProblem = ({ result }: State): boolean => {
-  const { jobs = [], rejections = [], daemon } = result ?? {};
+  const { jobs = [], rejections = [], refusals = [], daemon } = result ?? {};
   const ownJobs = jobs.filter((job) => job.cron && !job.isPackaged);
-  return rejections.length > 0 || ownJobs.some((job) => !daemon?.isRunning || hasTrouble(job));
+  return (
+    rejections.length + refusals.length > 0 || ownJobs.some((job) => !daemon?.isRunning || hasTrouble(job))
+  );
 };
 
 const isDue = (scheduler: Scheduler, run: CollectorRun, snapshot: NodeUnits, state: State): boolean => {
@@ -165,6 +170,7 @@ const mergeLogs = (known: CronLog | undefined, read: CronLog, sinceMs: number): 
   return {
     jobs: new Map(jobs.slice(-MAX_LOGGED_JOBS)),
     rejections: [...read.rejections, ...olderRejections],
+    refusals: newestRefusals([...read.refusals, ...(known?.refusals ?? [])]),
     edits: new Map([...(known?.edits ?? []), ...read.edits]),
     fromMs: known?.fromMs ?? read.fromMs,
   };
@@ -245,13 +251,17 @@ const resultOf = async (run: CollectorRun, state: State): Promise<NodeJobs> => {
   const isReplaced = !state.cron?.daemon?.isRunning && timers.some(({ name }) => name.startsWith('cron-'));
   const cron = isReplaced ? undefined : state.cron;
   const timerJobs = timers.map((job): JobFacts => ({ ...job, runs: timerRuns.get(job.timer.unit) ?? [] }));
+  const { jobs: cronJobs = [], refusals = [] } = cron ? withRefusals(cronJobsOf(cron), cron) : {};
   const jobs = await Promise.all([
-    withRunErrors(run, timerJobs, state.runErrors),
-    withOutputs(run.shell, cron ? cronJobsOf(cron) : [], state.outputs),
+    withRunErrors(run, timerJobs, state.runErrors).then((read) =>
+      withHiddenErrors(run.shell, read, state.hiddenErrors),
+    ),
+    withOutputs(run.shell, cronJobs, state.outputs),
   ]);
   return {
     jobs: jobs.flat().map((job) => byOurClock(job, skewMs)),
     rejections: (cron ? rejectionsOf(cron) : []).map((one) => ({ ...one, atMs: one.atMs - skewMs })),
+    ...(refusals.length > 0 && { refusals: refusals.map((one) => ({ ...one, atMs: one.atMs - skewMs })) }),
     ...(cron?.daemon && { daemon: { unit: cron.daemon.unit, isRunning: cron.daemon.isRunning } }),
   };
 };
@@ -282,6 +292,7 @@ export const jobsCollector = defineCollector({
     timers: [],
     timerRuns: new Map(),
     runErrors: new Map(),
+    hiddenErrors: new Map(),
     outputs: { files: new Map(), readAfterMs: new Map() },
   }),
   read: async (run, state) => {

@@ -1,4 +1,4 @@
-/** Finds the error of a job's last run in the lines of its output file. Times are by the node's clock. Pure. */
+/** Finds the error of a job's last run in the lines of its output. Times are by the node's clock. Pure. */
 
 import { errorLogOf } from '../../analyse/log-history/error-patterns.ts';
 import { reportsFailure, severityOf } from '../../logs/error-line.ts';
@@ -76,7 +76,7 @@ const finalError = (lines: readonly LogLine[], isOk: boolean): LogLine | undefin
   return isNearEnd && !isOver(records, templates, errorIndex) ? records[errorIndex] : undefined;
 };
 
-/** `isOk`: cron has logged that the run has succeeded. */
+/** `isOk`: cron or systemd has logged that the run has succeeded. */
 type Run = { readonly startMs: number; readonly untilMs?: number; readonly isOk?: boolean };
 
 /**

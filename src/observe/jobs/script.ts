@@ -28,6 +28,7 @@ const JOB_LINE = `'^[[:space:]]*(-?[0-9*@]|CRON_TZ|RANDOM_DELAY)'`;
 /**
  * Reads the list of processes, and then cron's log, the newest line first. For each command, it prints the last three
  * failures and the last three other starts, each with `alive` if its process exists. Any account may log as `crontab`.
+ * Debian's cron logs a refusal without the account, so the line of the PAM module from the same process is appended.
  */
 const CRON_LOG_PROGRAM = String.raw`
   NR == 1 { for (i = 1; i <= NF; i++) alive[substr($i, 7)] = 1; next }
@@ -35,6 +36,12 @@ const CRON_LOG_PROGRAM = String.raw`
   { pid = $3; gsub(/.*\[|\].*/, "", pid); text = $0; sub(/^[^ ]+ [^ ]+ [^ ]+ /, "", text); }
   $3 ~ /^crontab\[/ { if (($5 == "REPLACE" || $5 == "DELETE") && !seen[text]++) print "edit", $1, pid, text; next }
   $3 !~ /^(\/.*\/)?(CROND?|crond?)\[/ { next }
+  $4 ~ /^pam_/ {
+    if (!(pid in refusal) || $4 !~ /:account/ || text ~ /will expire/) next;
+    if (!seen[text]++ && refusals++ < 200) print "refusal", $1, pid, refusal[pid], "|", text;
+    delete refusal[pid]; next;
+  }
+  $3 ~ /CRON\[/ && $4 !~ /^\(/ { if (!(pid in refusal)) { refusal[pid] = text; time[pid] = $1; } next; }
   $5 == "CMD" || $5 == "INFO" || $5 == "STARTUP" { oldest = $1 }
   $5 == "END" || $5 == "CMDEND" || $5 == "CMDOUT" || $5 == "MAIL" || $5 == "info" { next }
   $6 == "(grandchild" { failure[substr($7, 2)] = $1 " " substr($7, 2) " " text; next }
@@ -46,7 +53,14 @@ const CRON_LOG_PROGRAM = String.raw`
     if (failed) print "failure", failure[pid];
   }
   { delete failure[pid]; }
-  END { if (oldest) print "oldest", oldest, 0, ""; }`;
+  END {
+    for (pid in refusal) if (time[pid] > newest[refusal[pid]]) newest[refusal[pid]] = time[pid];
+    for (text in newest) if (refusals++ < 200) print "refusal", newest[text], 0, text;
+    if (oldest) print "oldest", oldest, 0, "";
+  }`;
+
+/** PAM's lines in the processes of Debian's cron. The two lines about the session of each run have the priority 6. */
+const PAM_MATCHES = 'SYSLOG_IDENTIFIER=CRON _UID=0 PRIORITY=3 PRIORITY=4 PRIORITY=5 PRIORITY=7';
 
 /** Reads systemd's entries, the newest first, and prints the first two of each kind for each unit. */
 const TIMER_LOG_PROGRAM = `
@@ -81,7 +95,7 @@ export const JOBS_SCRIPT = asOneLine(String.raw`
     cron)
       echo ${marker('cron')};
       { echo /proc/[0-9]*; journalctl -q --reverse --output=short-unix --lines=${MAX_CRON_ENTRIES} "--since=@$since"
-        SYSLOG_FACILITY=9 _UID=0 + SYSLOG_IDENTIFIER=crontab; } | LC_ALL=C awk '${CRON_LOG_PROGRAM}';;
+        SYSLOG_FACILITY=9 _UID=0 + SYSLOG_IDENTIFIER=crontab + ${PAM_MATCHES}; } | LC_ALL=C awk '${CRON_LOG_PROGRAM}';;
     timers)
       echo ${marker('timers')};
       shown=$(systemctl show --all -p ${TIMER_PROPERTIES} '*.timer'); printf '%s\n' "$shown";

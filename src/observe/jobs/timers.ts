@@ -111,11 +111,11 @@ const outcomeOf = (entry: Entry, entries: readonly Entry[]): Outcome | undefined
   const invocation = /^[0-9a-f]{32}$/u.exec(`${id}`)?.[0];
   switch (entry.id) {
     case MESSAGE_IDS.succeeded:
-      return { outcome: 'ok' };
+      return { outcome: 'ok', ...(invocation && { invocation }) };
     case MESSAGE_IDS.failed:
       return { outcome: 'failed', end: failureOf(entry, entries), ...(invocation && { invocation }) };
     case MESSAGE_IDS.startDone:
-      return outcomeOfStart(entry.text);
+      return { ...outcomeOfStart(entry.text), ...(invocation && { invocation }) };
     case MESSAGE_IDS.startFailed:
       // systemd does not mark the unit as failed in these cases, although its work is not done.
       return jobResult === 'dependency' || jobResult === 'assert'

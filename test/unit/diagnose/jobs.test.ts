@@ -29,12 +29,16 @@ const WAITING = {
   triggers: [{ unit: 'backup.timer', active: 'active' }],
 };
 
-type Options = { readonly backup?: Partial<UnitFacts>; readonly snapshot?: Partial<NodeUnits> };
+type Options = {
+  readonly backup?: Partial<UnitFacts>;
+  readonly snapshot?: Partial<NodeUnits>;
+  readonly journal?: string;
+};
 
 /** A cluster with one node for each answer. With `backup`, that unit is watched. */
 const clusterOf = async (
   answers: readonly string[],
-  { backup, snapshot }: Options = {},
+  { backup, snapshot, journal }: Options = {},
 ): Promise<Cluster> => {
   const names = backup ? ['web', 'backup'] : ['web'];
   const topology = topologyFromYaml(
@@ -54,7 +58,7 @@ const clusterOf = async (
       };
       return [
         { kind: 'units', node, snapshot: { ...common, ...snapshot } },
-        { kind: 'jobs', node, response: await jobsIn(answer) },
+        { kind: 'jobs', node, response: await jobsIn(answer, journal) },
       ];
     }),
   );
@@ -202,6 +206,57 @@ describe('cron', () => {
     const fresh = await clusterOf([STOPPED.replace(/^.*(?:cron\.d\/|postgres).*\n/gmu, '')]);
     expect([fresh.headline.verdict, jobTable(fresh)]).toEqual(['ok', []]);
   });
+});
+
+describe('an account whose jobs cron refuses', () => {
+  const REFUSALS = jobsFixture('debian-13-refusals');
+  const refusalsIn = async (answer: string) =>
+    summariesOf(await clusterOf([answer]))
+      .flatMap((summary) => /^cron has refused the jobs of .* on node01: (.*)\.$/u.exec(summary)?.[1] ?? [])
+      .toSorted();
+
+  it('has a finding, also without a known job, but not after a later start', async () => {
+    expect(REFUSALS).toContain('expired password for user forced');
+    expect(await refusalsIn(REFUSALS)).toEqual([
+      'pam_access denies denied',
+      'the account gone has expired',
+      'the password of billing has expired',
+      'the password of inactive has expired',
+      'there is no account deleted',
+    ]);
+  });
+
+  it('has the reason in the rows of its jobs', async () => {
+    const rows = jobTable(await clusterOf([REFUSALS])).filter((line) => /^(?:report|ls) /u.test(line));
+    expect(rows).toEqual([
+      expect.stringMatching(/^ls +ran /u),
+      expect.stringMatching(/^report +rejected .* the password of billing has expired$/u),
+    ]);
+  });
+
+  it('has no finding once its crontab is removed, or for a copy of a crontab', async () => {
+    const answer = REFUSALS.replace(
+      'plasmatop:cron\n',
+      '$&edit 1799545622.5 700 (root) DELETE (gone)\n',
+    ).replace('(deleted) ORPHAN', '(root.bak) ORPHAN');
+    expect((await refusalsIn(answer)).join()).not.toMatch(/gone|no account/u);
+  });
+
+  it('has a finding if the log does not name it', async () => {
+    expect(await refusalsIn(jobsFixture('debian-13-no-session'))).toContain(
+      'PAM says "Cannot make/remove an entry for the specified session"',
+    );
+  });
+});
+
+it("warns of a timer's job that has logged an error and exited with 0", async () => {
+  const cluster = await clusterOf([jobsFixture('hidden-error')], {
+    journal: jobsFixture('hidden-error-journal'),
+  });
+  expect(summariesOf(cluster)).toEqual([
+    expect.stringMatching(/^Job db-backup has failed on node01: pg_dump: error/u),
+  ]);
+  expect(jobTable(cluster).at(-1)).toMatch(/^db-backup +failed .* ago +- +node01/u);
 });
 
 describe('the rows', () => {
