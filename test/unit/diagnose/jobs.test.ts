@@ -242,6 +242,18 @@ describe('an account whose jobs cron refuses', () => {
     expect((await refusalsIn(answer)).join()).not.toMatch(/gone|no account/u);
   });
 
+  it("has a finding with cronie, which still starts root's jobs in /etc", async () => {
+    const answer = jobsFixture('cronie-refusals');
+    expect(await refusalsIn(answer)).toEqual([
+      'PAM says "Permission denied"',
+      'the password of billing has expired',
+      'the password of root has expired',
+      'there is no account deleted',
+      'there is no account nosuch',
+    ]);
+    expect(jobTable(await clusterOf([answer]))).toContainEqual(expect.stringMatching(/^etcjob +ran /u));
+  });
+
   it('has a finding if the log does not name it', async () => {
     expect(await refusalsIn(jobsFixture('debian-13-no-session'))).toContain(
       'PAM says "Cannot make/remove an entry for the specified session"',
