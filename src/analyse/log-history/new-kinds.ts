@@ -76,9 +76,12 @@ const candidateOf = (sourceKind: SourceKind, siblings: readonly SourceKind[], no
   const last = episodes.at(-1);
   if (first === undefined || last === undefined || isRoutine(episodes)) return undefined;
   // All lines of a unit's first run are new, and its steady ones are its work. Of sshd, only the faults are kept.
+  // A line that comes once a minute is also missing from the first minutes of a log, only by chance.
+  const pauseMs = (last.toMs - last.fromMs) / last.count;
+  const neededPastMs = Math.max(MIN_PAST_MS, REPEATING.pauses * pauseMs);
   const hasEarlierLines =
     kinds[0].quote.unit === SSHD_SOURCE ||
-    siblings.some((other) => last.fromMs - firstMsOf(other) >= MIN_PAST_MS);
+    siblings.some((other) => last.fromMs - firstMsOf(other) >= neededPastMs);
   const isRepeating = hasEarlierLines && keepsRepeating(last, nowMs);
   const isLatest = isRepeating || isFailure(kinds[0].quote) || last === first;
   const { fromMs, count } = isLatest ? last : { ...first, count: first.count + last.count };

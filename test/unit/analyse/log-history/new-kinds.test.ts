@@ -172,6 +172,15 @@ it('takes the steady lines of a first run for its work', () => {
   expect(textsAfter(summary([]), feed([RESTART, ...everyTwoSeconds(2, 0, IGNORED)]))).toEqual([]);
 });
 
+it('does not call a slow line repeating only because the first minute of its log lacks it', () => {
+  const slowLines = Array.from({ length: 9 }, (_, index) => line(9 - index, 'Closed 3 idle connections'));
+  const { newLines = [] } = logErrorsAfter(summary([line(10, 'Ready')]), feed(slowLines)) ?? {};
+  expect(newLines.map(({ text, isRepeating }) => [text, isRepeating])).toContainEqual([
+    'Closed 3 idle connections',
+    undefined,
+  ]);
+});
+
 it('no longer calls a kind repeating once it has ended', () => {
   const { newLines } = logErrorsAfter(summary([USUAL]), feed(everyTwoSeconds(3, 2, IGNORED))) ?? {};
   expect(newLines?.map(({ isRepeating }) => isRepeating)).toEqual([undefined]);
