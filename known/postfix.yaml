@@ -4,7 +4,7 @@ tested: [3.10.13]
 units: [postfix]
 start: 2s
 interchangeable: true
-# None: it writes three lines to the log of mail for each connection.
+# None: it writes to the log of mail for each connection. Only its certificate is read, and rarely.
 checks: []
 impact:
   - severity: lost

@@ -21,7 +21,7 @@ const resultSchema = z.custom<CertificateEntries[number][1]>(
     isJsonObject(value) &&
     (value.ok === true || isJsonObject(value.failure)) &&
     isJsonObject(value.phases) &&
-    isJsonObject(value.certificate),
+    (value.certificate === undefined || isJsonObject(value.certificate)),
 );
 const entriesSchema: z.ZodType<CertificateEntries> = z.array(z.tuple([z.string(), resultSchema]));
 const FORMAT = jsonFormat('certificates', entriesSchema, { maxKib: 16 * 1024 });

@@ -1,12 +1,13 @@
 /**
  * Chooses a check of the dates for each certificate of a service that its other checks do not see: those of further
- * ports, such as IMAPS beside SMTP, and those of further sites on one port. The dates need no CA.
+ * ports, such as IMAPS beside SMTP, those behind STARTTLS, and those of further sites on one port. The dates need no CA.
  */
 
 import type { CheckDefinition } from '../config/topology/schema.ts';
 import { certificateKey, isNoResponse } from '../facts/health-response.ts';
 import { withRemedyText } from '../model/blind-spot.ts';
-import { expiryMsOf } from '../model/checks/certificates.ts';
+import { expiryMsOf, isStartTlsCheck } from '../model/checks/certificates.ts';
+import type { StartTlsProtocol } from '../model/checks/kinds.ts';
 import { unanimous } from '../model/collections.ts';
 import type { ProbeResult } from '../model/observation.ts';
 import { formatDate } from '../model/text/durations.ts';
@@ -28,6 +29,7 @@ import {
   mayLeadToMariadb,
   NON_HTTP_PORTS,
   stablePorts,
+  startTlsProtocolOf,
 } from './port-rules.ts';
 import { configurationOn } from './server-configuration.ts';
 
@@ -53,6 +55,7 @@ export type CertificateSearch = {
 type Endpoint = {
   readonly port: number;
   readonly site?: string;
+  readonly starttls?: StartTlsProtocol | undefined;
   readonly address?: string | undefined;
   readonly members: readonly ProbedMember[];
 };
@@ -100,7 +103,12 @@ const portEndpoints = (search: CertificateSearch): readonly Endpoint[] => {
   return [...new Set(members.flatMap(portsOn))]
     .filter((port) => !mayLeadToMariadb(service.unit, port) && !isStuck(port))
     .map((port) => ({ port, members: members.filter((member) => portsOn(member).includes(port)) }))
-    .filter(({ port, members: [first] }) => first !== undefined && mayUseTls(search, port, first))
+    .flatMap(({ port, members: portMembers }): Endpoint | [] => {
+      const [first] = portMembers;
+      if (first !== undefined && mayUseTls(search, port, first)) return { port, members: portMembers };
+      const starttls = startTlsProtocolOf(service, port);
+      return starttls === undefined ? [] : { port, members: portMembers, starttls };
+    })
     .slice(0, MAX_PORTS);
 };
 
@@ -137,14 +145,16 @@ const routesTo = (search: CertificateSearch, { port, address }: Endpoint): reado
 
 /** Reads the certificate of an endpoint over the first route that reaches it; undefined if it has none. */
 const readEndpoint = async (search: CertificateSearch, endpoint: Endpoint) => {
-  const { port, site, members } = endpoint;
+  const { port, site, starttls, members } = endpoint;
   const id = site === undefined ? `tls-${port}` : `${site.slice(0, ID_CHARS - 6)}-${port}`;
   const nodes = members.length < search.members.length ? members.map(({ node }) => node) : undefined;
   for (const member of members.slice(0, MAX_MEMBERS_TRIED)) {
     for (const route of routesTo(search, endpoint)) {
-      const check = asDatesCheck({ id, port, site, nodes, ...route });
+      const check = { ...asDatesCheck({ id, port, site, nodes, ...route }), ...(starttls && { starttls }) };
       const result = await search.probe(member, check);
       if (result.certificate) return { check, member, result, certificate: result.certificate };
+      // With STARTTLS, each member may or may not have been given a certificate.
+      if (starttls && result.ok) break;
       if (result.ok || !isNoResponse(result.failure.kind) || result.phases.connectMs !== undefined)
         return undefined;
     }
@@ -179,7 +189,8 @@ const chooseFor = async (search: CertificateSearch, endpoint: Endpoint): Promise
 
 /**
  * Returns the checks of the service with those of its certificates. Such a check takes the place of one that only
- * connects to its port, because many servers log a connection without a handshake as an error.
+ * connects to its port, because many servers log a connection without a handshake as an error. One with STARTTLS
+ * is too rare for that.
  */
 export const withCertificateChecks = async (search: CertificateSearch): Promise<readonly ChosenCheck[]> => {
   const ports = portEndpoints(search);
@@ -190,6 +201,7 @@ export const withCertificateChecks = async (search: CertificateSearch): Promise<
   const found = (await Promise.all(endpoints.map((endpoint) => chooseFor(search, endpoint)))).flat();
   const replaces = ({ check, isOff }: ChosenCheck, other: ChosenCheck): boolean =>
     !isOff &&
+    !isStartTlsCheck(check) &&
     !other.isOff &&
     other.check.kind === 'tcp' &&
     other.check.port === check.port &&

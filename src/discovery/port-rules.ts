@@ -1,5 +1,6 @@
 /** The rules for which listening ports discovery may probe and put into a topology. Pure. */
 
+import type { StartTlsProtocol } from '../model/checks/kinds.ts';
 import type { NodeName } from '../model/inventory.ts';
 import { isUsualTlsPort } from '../observe/servers/addresses.ts';
 import type { DraftService } from './draft.ts';
@@ -45,6 +46,29 @@ const TLS_PORTS: ReadonlySet<number> = new Set([
 
 /** Whether a handshake may be the first thing that is sent to the port. */
 export const isTlsByConvention = (port: number): boolean => isUsualTlsPort(port) || TLS_PORTS.has(port);
+
+const STARTTLS_PORTS: Readonly<Record<number, StartTlsProtocol>> = {
+  21: 'ftp',
+  25: 'smtp',
+  110: 'pop3',
+  143: 'imap',
+  587: 'smtp',
+  5432: 'postgresql',
+};
+
+/**
+ * The protocol in which the port may be asked for TLS. A load balancer would only pass the request on, and MariaDB gets
+ * nothing but logins on any port.
+ */
+export const startTlsProtocolOf = (
+  { software }: DraftService,
+  port: number,
+): StartTlsProtocol | undefined => {
+  const kinds = new Set(software?.checks.map(({ kind }) => kind));
+  if (software?.isLoadBalancer || software?.configuration || kinds.has('mariadb') || kinds.has('mysql'))
+    return undefined;
+  return kinds.has('postgresql') && !kinds.has('http') ? 'postgresql' : STARTTLS_PORTS[port];
+};
 
 /** The start of Linux's ephemeral port range. A program gets a different one of these ports at each start. */
 export const FIRST_EPHEMERAL_PORT = 32_768;

@@ -9,6 +9,8 @@
  * 2. The port's protocol is unknown, and the protocol test rules the request out (`substituteResult`).
  * 3. The same request was rejected recently, or has shown that the port has another protocol (`savedRejection`).
  * 4. A program that answers empty requests does not do so in HTTP on an unusual port (`probeIfHttp`).
+ *
+ * A mail server logs each conversation, so the answer to STARTTLS is remembered like a rejection (`sendStartTls`).
  */
 
 import { hash } from 'node:crypto';
@@ -17,7 +19,7 @@ import * as z from 'zod';
 import { jsonFormat, openStateFile } from '../config/state-file.ts';
 import { type KnownSoftware, knownSoftware } from '../config/topology/known-software.ts';
 import { isFailureStatus, NONEXISTENT_PATH } from '../logs/console-requests.ts';
-import { isDatesCheck } from '../model/checks/certificates.ts';
+import { isDatesCheck, isStartTlsCheck } from '../model/checks/certificates.ts';
 import type { CheckTarget } from '../model/inventory.ts';
 import { isJsonObject } from '../model/json.ts';
 import type { ProbeResult } from '../model/observation.ts';
@@ -38,6 +40,8 @@ export const REJECTIONS_FORMAT = jsonFormat('rejections', z.array(z.tuple([z.str
 const PAUSE = { minMs: 15 * 60_000, factor: 4, maxMs: 86_400_000 };
 /** A port keeps its protocol, so that is remembered for as long as the services are. */
 const PROTOCOL_MS = 30 * 86_400_000;
+/** A server without a certificate may get one at a reload, so it is asked for STARTTLS again after this time. */
+const NO_CERTIFICATE_MS = 3_600_000;
 /** The result that stands in for a request that was withheld. */
 const NOT_SENT = {
   ok: false,
@@ -178,10 +182,12 @@ export const skipRejected = (probe: Probe, file: string, now: () => number, sett
   };
   const requestKeyOf = (target: CheckTarget, unit: FoundUnit | undefined, result: ProbeResult): string =>
     (isUntrustedPage(target, result) ? trustKeyOf : keyOf)(target, unit);
-  const savedRejection = (target: CheckTarget, unit: FoundUnit | undefined): ProbeResult | undefined =>
-    [keyOf(target, unit), portKeyOf(target, unit), trustKeyOf(target, unit)]
+  const resultUnder = (keys: readonly string[]): ProbeResult | undefined =>
+    keys
       .flatMap((key) => rejections.get(key) ?? [])
       .find(({ firstMs, untilMs }) => firstMs <= now() && now() < untilMs)?.result;
+  const savedRejection = (target: CheckTarget, unit: FoundUnit | undefined): ProbeResult | undefined =>
+    resultUnder([keyOf(target, unit), portKeyOf(target, unit), trustKeyOf(target, unit)]);
 
   const saveRejection = (key: string, result: ProbeResult, fixedPauseMs: number | undefined): void => {
     const firstMs = Math.min(now(), rejections.get(key)?.firstMs ?? Infinity);
@@ -285,7 +291,22 @@ export const skipRejected = (probe: Probe, file: string, now: () => number, sett
     );
   };
 
+  const sendStartTls = async (
+    target: CheckTarget,
+    signal: AbortSignal,
+    unit?: FoundUnit,
+  ): Promise<ProbeResult> => {
+    const key = keyOf(target, unit);
+    const earlier = resultUnder([key]);
+    if (earlier !== undefined) return earlier;
+    const result = await probe(target, signal);
+    if (signal.aborted || result.phases.connectMs === undefined) return result;
+    saveRejection(key, result, result.certificate ? PAUSE.maxMs : NO_CERTIFICATE_MS);
+    return result;
+  };
+
   return async (target: CheckTarget, signal: AbortSignal, unit?: FoundUnit): Promise<ProbeResult> => {
+    if (isStartTlsCheck(target.spec)) return sendStartTls(target, signal, unit);
     const result = await sendUnlessWithheld(target, signal, unit);
     // The configuration of a web server says which ports use TLS, also after a reload has changed that.
     if (result.certificate && unit?.configuration === undefined && !hasShownCertificate(target, unit))

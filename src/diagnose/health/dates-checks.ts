@@ -1,6 +1,6 @@
 /** Decides how the checks that only read the dates of a certificate count for the verdict of their instance. Pure. */
 
-import { areDatesChecksAuxiliary, isDatesCheck } from '../../model/checks/certificates.ts';
+import { isAuxiliaryCheck } from '../../model/checks/certificates.ts';
 import type { EvaluatedCheck } from './check-verdict.ts';
 import type { InstanceInput } from './evaluation-input.ts';
 
@@ -15,13 +15,13 @@ export const decidingChecks = (
   { service, checks }: InstanceInput,
   results: readonly EvaluatedCheck[],
 ): readonly EvaluatedCheck[] => {
-  if (!service.checks.some(isDatesCheck) || !areDatesChecksAuxiliary(service)) return results;
-  const readsDates = ({ state }: EvaluatedCheck): boolean => {
+  if (!service.checks.some((check) => isAuxiliaryCheck(check, service))) return results;
+  const isAuxiliary = ({ state }: EvaluatedCheck): boolean => {
     const spec = checks.get(state.id)?.target.spec;
-    return spec !== undefined && isDatesCheck(spec);
+    return spec !== undefined && isAuxiliaryCheck(spec, service);
   };
   const { dates = [], others = [] } = Object.groupBy(results, (one) =>
-    readsDates(one) ? 'dates' : 'others',
+    isAuxiliary(one) ? 'dates' : 'others',
   );
   const counted = dates.filter(mayShowInvalidCertificate);
   const asDegraded = (check: EvaluatedCheck): EvaluatedCheck =>

@@ -21,6 +21,7 @@ import { messageOf } from '../../logs/message.ts';
 import { endedByItself } from '../../logs/runs.ts';
 import { newLinesOn, newRecordsAt } from '../../logs/unusual-lines.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
+import { isStartTlsCheck } from '../../model/checks/certificates.ts';
 import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
 import { DOCKER_UNITS } from '../../model/containers.ts';
 import type { Finding, Subject } from '../../model/finding.ts';
@@ -72,7 +73,7 @@ const EMPTY_CONNECTION = {
 const mayBeCausedByOurCheck = ({ perMinute, text }: RepeatingError, { checks }: Service): boolean =>
   perMinute <= EMPTY_CONNECTION.perMinute &&
   EMPTY_CONNECTION.text.test(text) &&
-  checks.some(({ kind }) => kind === 'tcp');
+  checks.some((check) => check.kind === 'tcp' && !isStartTlsCheck(check));
 
 /** How little a line says about the cause of a fault. */
 const VAGUENESS = { critical: 0, internalError: 1, peerOrClientError: 2, accessLogLine: 3 };

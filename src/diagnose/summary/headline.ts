@@ -4,6 +4,7 @@
  */
 
 import { lagText } from '../../facts/console-lag.ts';
+import { isStartTlsCheck } from '../../model/checks/certificates.ts';
 import type { CauseLabel, CauseParts, Cluster, ClusterHealth, Headline } from '../../model/cluster.ts';
 import { pick } from '../../model/collections.ts';
 import { isCheckedByDocker, managerName } from '../../model/containers.ts';
@@ -36,7 +37,8 @@ type HeadlineTexts = Omit<Headline, 'verdict' | 'verdictWithoutMaintenance'>;
  */
 export const checkCoverageText = (cluster: ClusterHealth): string | undefined => {
   const services = watchedServices(cluster);
-  const checksOf = ({ checks, groupChecks = [] }: Service) => [...checks, ...groupChecks];
+  const checksOf = ({ checks, groupChecks = [] }: Service) =>
+    [...checks, ...groupChecks].filter((check) => !isStartTlsCheck(check));
   const hasHealthCheck = (service: Service): boolean =>
     checksOf(service).some(({ kind }) => kind !== 'tcp') ||
     isCheckedByDocker(instancesOf(cluster, service.name));
@@ -44,10 +46,12 @@ export const checkCoverageText = (cluster: ClusterHealth): string | undefined =>
   const unchecked = services.filter((one) => checksOf(one).length === 0 && !hasHealthCheck(one));
   const managers = [...new Set(unchecked.map(({ unit }) => managerName(unit)))].toSorted().toReversed();
   const byPort = services.length - byCheck - unchecked.length;
-  const portOnly = services.flatMap(({ title, checks, blindSpots, limitations }) =>
-    checks.flatMap(({ kind, port }) =>
-      (blindSpots || limitations) && checks.length > 1 && kind === 'tcp' ? `${title}:${port}` : [],
-    ),
+  const portOnly = services.flatMap(({ title, checks: allChecks, blindSpots, limitations }) =>
+    allChecks
+      .filter((check) => !isStartTlsCheck(check))
+      .flatMap(({ kind, port }, _, checks) =>
+        (blindSpots || limitations) && checks.length > 1 && kind === 'tcp' ? `${title}:${port}` : [],
+      ),
   );
   const note = portOnly.length === 0 ? '' : ` Only tested for an open port: ${sentenceList(portOnly)}.`;
   if (byCheck === services.length) return note.trim() || undefined;

@@ -148,17 +148,34 @@ const dns = checkKind({
   errorCode: ({ rcode }) => rcode,
 });
 
+/** The protocols in which a `tcp` check can ask for TLS. */
+const STARTTLS_PROTOCOLS = ['smtp', 'imap', 'pop3', 'ftp', 'postgresql'] as const;
+export type StartTlsProtocol = (typeof STARTTLS_PROTOCOLS)[number];
+
 /**
  * Checks that a TCP port accepts connections, with TLS if the service speaks it there. With `onlyDates`, the certificate
- * may have any CA and any name. That is safe, because the check sends no data.
+ * may have any CA and any name. That is safe, because the check sends no secret.
  */
 const tcp = checkKind({
   names: ['tcp'],
-  settings: ({ flag }: SettingSchemas) => ({ tls: flag.exactOptional(), onlyDates: flag.exactOptional() }),
-  validate: ({ tls, onlyDates }) =>
-    onlyDates && !tls ? ['has onlyDates, but does not use TLS', 'add tls: true'] : undefined,
+  settings: ({ flag, choice }: SettingSchemas) => ({
+    tls: flag.exactOptional(),
+    onlyDates: flag.exactOptional(),
+    starttls: choice(STARTTLS_PROTOCOLS).exactOptional(),
+  }),
+  validate: ({ tls, onlyDates, starttls }) => {
+    if (starttls && !onlyDates)
+      return [
+        'has starttls, which only reads the dates of a certificate',
+        'add tls: true and onlyDates: true',
+      ];
+    return onlyDates && !tls ? ['has onlyDates, but does not use TLS', 'add tls: true'] : undefined;
+  },
   protocol: 'tcp',
-  request: ({ tls }, host, port) => `${tls ? 'openssl s_client -connect' : 'tcp'} ${hostPort(host, port)}`,
+  request: ({ tls, starttls }, host, port) => {
+    const option = starttls ? ` -starttls ${starttls === 'postgresql' ? 'postgres' : starttls}` : '';
+    return `${tls ? `openssl s_client${option} -connect` : 'tcp'} ${hostPort(host, port)}`;
+  },
   healthyResponse: (): TcpResponse => ({ kind: 'tcp' }),
   responseText: ({ isListed }) => (isListed ? 'the node reports that it listens' : 'connected'),
 });

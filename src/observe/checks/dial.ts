@@ -11,7 +11,7 @@ import {
   type TLSSocket,
 } from 'node:tls';
 import type { Clock } from '../../lib/clock.ts';
-import { isDatesCheck } from '../../model/checks/certificates.ts';
+import { isDatesCheck, isStartTlsCheck } from '../../model/checks/certificates.ts';
 import type { CheckId, CheckTarget } from '../../model/inventory.ts';
 import type { Certificate, Phases, ProbeResult } from '../../model/observation.ts';
 import { type CheckSpec, ENTRY_POINT_SERVICE, type ServiceName } from '../../model/topology.ts';
@@ -112,6 +112,7 @@ export const createDialler = ({ tls, credentials, clock, routeTo, objection }: D
    */
   const mayUseX25519 = ({ service, spec }: CheckTarget): boolean =>
     service !== ENTRY_POINT_SERVICE &&
+    !isStartTlsCheck(spec) &&
     !credentials?.has(service) &&
     !tls.cert &&
     // A query string may hold a token.
@@ -149,9 +150,14 @@ export const createDialler = ({ tls, credentials, clock, routeTo, objection }: D
 
   /**
    * Starts to connect, and later calls `onEnd` once, unless the attempt is stopped. Throws if the configured
-   * certificates cannot be used.
+   * certificates cannot be used. With `negotiate`, the handshake waits until that calls for it, and the caller judges
+   * the certificate, because it must end the conversation either way.
    */
-  const dial = (target: CheckTarget, onEnd: (end: Socket | Error) => void): DialAttempt => {
+  const dial = (
+    target: CheckTarget,
+    onEnd: (end: Socket | Error) => void,
+    negotiate?: (socket: Socket, startTls: () => void) => void,
+  ): DialAttempt => {
     const { spec, host, port, serverName } = target;
     let context = usesTls(spec) ? secureContext(target) : undefined;
     const { lap } = startStopwatch(clock);
@@ -167,6 +173,7 @@ export const createDialler = ({ tls, credentials, clock, routeTo, objection }: D
     };
 
     const startTls = (tcp: Socket): void => {
+      connection.stage = 'tls';
       let verifiedPeer: Peer | undefined;
       const socket = connect({
         socket: tcp,
@@ -205,7 +212,8 @@ export const createDialler = ({ tls, credentials, clock, routeTo, objection }: D
         if (!mustKeepDefaultCurves && mayUseX25519(target) && hasNegotiatedX25519(socket))
           curveByCheck.set(target.id, 'X25519');
         connection.stage = 'response';
-        const error = insecure ? undefined : certificateError(socket, presented, target, clock.now());
+        const error =
+          insecure || negotiate ? undefined : certificateError(socket, presented, target, clock.now());
         // The server gets time to finish the handshake, because it would log a broken one as an error.
         if (error) {
           connection.socket = undefined;
@@ -234,10 +242,11 @@ export const createDialler = ({ tls, credentials, clock, routeTo, objection }: D
         },
         onReached: (tcp) => {
           connection.laps.connectMs = lap();
-          connection.stage = context ? 'tls' : 'response';
-          if (context) return startTls(tcp);
+          if (context && !negotiate) return startTls(tcp);
+          connection.stage = 'response';
           trackSocket(tcp);
-          onEnd(tcp);
+          if (negotiate) negotiate(tcp, () => startTls(tcp));
+          else onEnd(tcp);
         },
         onFailed: (error) => onEnd(error as Error),
       });
@@ -283,5 +292,5 @@ export const createDialler = ({ tls, credentials, clock, routeTo, objection }: D
     return probeResult({ ...measured, ...tlsDetails }, failure ? { ...outcome, failure } : outcome);
   };
 
-  return { dial, resultOf };
+  return { dial, resultOf, isInsecure: insecure };
 };

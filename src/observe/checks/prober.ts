@@ -27,6 +27,7 @@ import { handshake as postgresql } from './postgresql.ts';
 import type { IsNodeStable } from './renewal.ts';
 import { createRoutes, type KnownRoutes } from './routes.ts';
 import { createSocketGuard, type SocketGuard } from './socket-guard.ts';
+import { probeStartTls } from './starttls.ts';
 import { probeTcp } from './tcp.ts';
 import { startStopwatch } from './timing.ts';
 
@@ -133,6 +134,8 @@ export const createProber = (options: ProberOptions): Prober => {
         return queue.add(() => unlessObjected(target, () => probeCommand(spec, connection, clock, signal)));
       }
       default: {
+        if (spec.kind === 'tcp' && spec.starttls)
+          return probeStartTls(target, spec.starttls, { timeoutMs, clock, dialler }, signal);
         const handshake = spec.kind === 'tcp' ? undefined : handshakeOf(spec);
         return probeTcp(target, { timeoutMs, clock, dialler, handshake }, signal);
       }

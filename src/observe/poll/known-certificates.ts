@@ -4,18 +4,17 @@
  */
 
 import type { Clock } from '../../lib/clock.ts';
-import { areDatesChecksAuxiliary, isCurrentAt } from '../../model/checks/certificates.ts';
+import { isAuxiliaryCheck, isCurrentAt, isStartTlsCheck } from '../../model/checks/certificates.ts';
 import type { CheckTarget } from '../../model/inventory.ts';
 import type { ProbeResult } from '../../model/observation.ts';
 import type { Service } from '../../model/topology.ts';
 
 /** Some programs load a changed file by themselves, so a certificate is read again after this time, ms. */
 const REREAD_MS = 120_000;
-/**
- * A server that wants a client certificate logs each handshake that it rejects. Its certificate is read again only while
- * it is invalid, and after this time, ms.
- */
-const REREAD_REJECTING_MS = 60_000;
+/** The same with STARTTLS, because a mail server logs each conversation, ms. */
+const REREAD_STARTTLS_MS = 3_600_000;
+/** A failed check whose server logs it is repeated after this time, ms. */
+const RETRY_LOGGED_MS = 60_000;
 /** A server may still present its old certificate for this long after systemd has reported its reload, ms. */
 const RELOAD_MS = 1500;
 
@@ -40,28 +39,42 @@ export type KnownCertificates = ReturnType<typeof createKnownCertificates>;
 
 const keyOf = ({ instance, port, serverName }: CheckTarget): string => `${instance} ${port} ${serverName}`;
 
-/** Whether the server may have rejected the handshake, and logged that. */
-export const mayBeRejected = (result: ProbeResult | undefined): boolean =>
-  result?.certificate?.wantsClientCertificate === true;
+/** A server that wants a client certificate logs each handshake that it rejects. */
+const mayBeRejected = ({ certificate }: ProbeResult): boolean => certificate?.wantsClientCertificate === true;
+
+/** Whether the server may have logged the connection that gave this result. */
+export const mayBeLogged = ({ spec }: CheckTarget, result: ProbeResult | undefined): boolean =>
+  result !== undefined &&
+  (isStartTlsCheck(spec) ? result.phases.connectMs !== undefined : mayBeRejected(result));
 
 export const createKnownCertificates = ({ clock, openStore, serviceOf, unchangedMs }: Options) => {
-  let opened: { readonly store: CertificateStore; readonly results: Map<string, ProbeResult> } | undefined;
+  let opened:
+    | {
+        readonly store: CertificateStore;
+        readonly results: Map<string, ProbeResult>;
+        readonly loggedKeys: Set<string>;
+      }
+    | undefined;
   const open = () => {
     const store = opened?.store ?? openStore();
-    opened ??= { store, results: new Map(store.value) };
+    opened ??= {
+      store,
+      results: new Map(store.value),
+      loggedKeys: new Set(store.value?.map(([key]) => key)),
+    };
     return opened;
   };
 
   /** Whether the dates of the certificate still give this result, and no renewed one is to be looked for. */
   const stillHolds = (result: ProbeResult): boolean =>
-    result.certificate !== undefined &&
-    isCurrentAt(result.certificate, clock.now()) === result.ok &&
-    (result.ok || clock.now() - result.atMs < REREAD_REJECTING_MS);
+    (result.certificate === undefined || isCurrentAt(result.certificate, clock.now()) === result.ok) &&
+    (result.ok || clock.now() - result.atMs < RETRY_LOGGED_MS);
 
   const maxAgeMs = (target: CheckTarget, result: ProbeResult, portCheckMs: number): number => {
+    if (isStartTlsCheck(target.spec)) return REREAD_STARTTLS_MS;
     if (mayBeRejected(result)) return Infinity;
     const service = serviceOf(target);
-    return service && !areDatesChecksAuxiliary(service) ? portCheckMs : REREAD_MS;
+    return service && !isAuxiliaryCheck(target.spec, service) ? portCheckMs : REREAD_MS;
   };
 
   return {
@@ -78,12 +91,14 @@ export const createKnownCertificates = ({ clock, openStore, serviceOf, unchanged
     },
     /** Notes the result of a handshake. After a failure, each poll makes another, unless the server logs them. */
     remember: (target: CheckTarget, result: ProbeResult): void => {
-      const { store, results } = open();
-      const previous = results.get(keyOf(target));
-      if (result.ok || mayBeRejected(result)) results.set(keyOf(target), result);
-      else results.delete(keyOf(target));
-      if (!mayBeRejected(previous) && !mayBeRejected(result)) return;
-      store.save([...results].filter(([, one]) => mayBeRejected(one) && stillHolds(one)));
+      const { store, results, loggedKeys } = open();
+      const key = keyOf(target);
+      const isLogged = mayBeLogged(target, result);
+      if (isLogged || (result.ok && result.certificate)) results.set(key, result);
+      else results.delete(key);
+      if (isLogged) loggedKeys.add(key);
+      else if (!loggedKeys.delete(key)) return;
+      store.save([...results].filter(([oneKey, one]) => loggedKeys.has(oneKey) && stillHolds(one)));
     },
   };
 };

@@ -18,7 +18,7 @@ import { shellOn } from '../collect/shell.ts';
 import { parseSocketTable, type SocketRow } from '../sockets/sockets.ts';
 import type { SshConnection } from '../ssh/types.ts';
 import { waitAtMost } from '../ssh/wait.ts';
-import { type KnownCertificates, mayBeRejected } from './known-certificates.ts';
+import { type KnownCertificates, mayBeLogged } from './known-certificates.ts';
 import type { NodeCollector } from './node-collector.ts';
 
 const TIMEOUT_MS = 5000;
@@ -147,7 +147,7 @@ export const withPassivePortChecks = ({
     const recall = () => certificates?.recall(target, isSensitive?.(target) ? Infinity : periodOf(target, 0));
     const atMs = clock.now();
     const knownResult = recall();
-    const limitMs = mayBeRejected(knownResult) ? TIMEOUT_MS : listingLimitMs(target);
+    const limitMs = mayBeLogged(target, knownResult) ? TIMEOUT_MS : listingLimitMs(target);
     const listing =
       knownResult && (await waitAtMost(listenersOf(target.node, signal), limitMs, signal, clock));
     const isListed = listing?.kind === 'value' && listenAddressesOf(listing.value, target.port) !== '';
