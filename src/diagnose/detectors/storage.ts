@@ -96,8 +96,13 @@ const arrayTexts = ({
       advice: ({ nodes }) => `find the missing disks of ${name} on ${nodes} (${inspection})`,
     };
   const isComplete = members !== undefined && members.working >= members.expected;
+  // The kernel shows the first build of a RAID 5 as a recovery, too, so no disk need have been lost.
+  const risk =
+    rebuiltPercent === undefined
+      ? 'The loss of another disk may destroy its data.'
+      : 'Until all its disks are in sync, the loss of one may destroy its data.';
   return {
-    impact: isComplete ? 'Another disk has taken over.' : 'The loss of another disk may destroy its data.',
+    impact: isComplete ? 'Another disk has taken over.' : risk,
     advice: ({ nodes }) =>
       rebuiltPercent === undefined
         ? `replace the lost disk of ${name} on ${nodes} (${inspection})`

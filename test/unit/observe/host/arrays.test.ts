@@ -32,6 +32,18 @@ it.each([
   expect(clusterWith(lines).headline.verdict).toBe('ok');
 });
 
+it('does not claim that a new RAID 5 has lost a disk during its first build', () => {
+  const { causes } = clusterWith([
+    'md0 : active raid5 sdc[3] sdb[1] sda[0]',
+    size('1.2 level 5, 512k chunk, algorithm 2 [3/2] [UU_]'),
+    progress('recovery', ' 12.6'),
+  ]);
+  expect(causes).toMatchObject([
+    { summary: 'RAID array md0 is degraded on node02: 2 of 3 disks in sync, 12% rebuilt.' },
+  ]);
+  expect(JSON.stringify(causes)).not.toMatch(/another disk|lost disk|failed disk|replace/u);
+});
+
 it.each([
   [
     ['md0 : active raid1 sda1[0]', size('1.2 [2/1] [U_]')],
