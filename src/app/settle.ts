@@ -138,6 +138,8 @@ type PollRun = {
   readonly targets: readonly CheckTarget[];
   readonly watch: Watch;
   readonly evaluator: ReturnType<typeof createEvaluator>;
+  /** Takes the first snapshot of a node. Later calls only wait for it. */
+  readonly firstSnapshot: (node: NodeName) => Promise<unknown>;
   /** All results so far, by the id of their check. */
   readonly results: ReadonlyMap<string, readonly ProbeResult[]>;
 };
@@ -184,16 +186,15 @@ const createCheckRounds = ({ config, context, targets, watch, results }: PollRun
 
 /** Takes a node's snapshot, which starts its collectors. */
 const pollNode = async (
-  { targets, watch, evaluator }: PollRun,
+  { targets, watch, evaluator, firstSnapshot }: PollRun,
   node: NodeName,
   checks: Promise<PassedChecks>,
 ) => {
-  const takeSnapshot = () => watch.poller.pollNow([taskId(node, 'units')]);
-  await takeSnapshot();
+  await firstSnapshot(node);
   const hasAnswered = evaluator.pendingObservations.some((one) => one.kind === 'units' && one.node === node);
   const haveChecksFailed = !(await checks).has(node) && targets.some((target) => target.node === node);
   // Only an ssh response that comes after the checks have failed proves that the node is still there.
-  if (hasAnswered && haveChecksFailed) await takeSnapshot();
+  if (hasAnswered && haveChecksFailed) await watch.poller.pollNow([taskId(node, 'units')]);
 };
 
 /** Repeats the checks for which the order of the responses matters. */
@@ -284,7 +285,10 @@ export const pollUntilSettled = async (
 
   const evaluator = createEvaluator(config, targets, context);
   const results = new Map(targets.map(({ id }): [string, ProbeResult[]] => [id, []]));
-  const watch = createWatch({
+  const snapshots = new Map<NodeName, Promise<unknown>>();
+  const firstSnapshot: PollRun['firstSnapshot'] = (node) =>
+    snapshots.getOrInsertComputed(node, () => watch.poller.pollNow([taskId(node, 'units')]));
+  const watch: Watch = createWatch({
     config,
     connections,
     createProber,
@@ -299,8 +303,10 @@ export const pollUntilSettled = async (
       const { intervalMs } = config.poll;
       const probeUnlessListed = withPassivePortChecks({ probe, connection, intervalMs, clock, certificates });
       const checkDates: Prober['probe'] = async (target, signal) => {
-        // The node's list of its ports spares a handshake that the server would log.
-        if (certificates.recall(target, 0) !== undefined) await ensureLogin();
+        // The node's list of its ports spares a handshake that the server would log, unless its snapshot shows a
+        // start or a reload since the last one.
+        if (certificates.recall(target, 0) !== undefined)
+          await Promise.all([ensureLogin(), firstSnapshot(target.node)]);
         return probeUnlessListed(target, signal);
       };
       return async (target, signal) => {
@@ -316,7 +322,7 @@ export const pollUntilSettled = async (
   stopped.addEventListener('abort', stop, { once: true });
   try {
     if (!stopped.aborted) watch.poller.start();
-    return await settle({ config, context, targets, watch, evaluator, results });
+    return await settle({ config, context, targets, watch, evaluator, firstSnapshot, results });
   } finally {
     stopped.removeEventListener('abort', stop);
     await watch.poller.stop();
