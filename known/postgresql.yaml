@@ -88,9 +88,9 @@ titles:
     - kind: replay-wait
       afterSeconds: 35
       has: '^postgres: (?:\S+: )?startup +recovering [0-9A-F]{24} waiting$'
-      message: &conflict the replay on the replica waits for a query
-      impact: &oldData Reads from the replica return old data.
-      remedy: &endQuery end the long query on the replica, or lower max_standby_streaming_delay
+      message: the replay on the replica waits for a query
+      impact: Reads from the replica return old data.
+      remedy: end the long query on the replica, or lower max_standby_streaming_delay
     - kind: sync-wait
       has: '[)\]] [A-Za-z ]{3,40} waiting for [0-9A-F/]+$'
       message: commits wait for a synchronous standby
@@ -144,15 +144,6 @@ logLines:
       message: *unarchived
       impact: *noBackup
       remedy: *repairArchive
-    # A title has no time. With log_recovery_conflict_waits, the log shows at first sight how long the wait has lasted.
-    - kind: replay-wait
-      has: 'recovery still waiting after [\d.]+ ms'
-      until: 'recovery finished waiting after [\d.]+ ms'
-      untilTitle: '^postgres: (?:\S+: )?startup +recovering [0-9A-F]{24}$'
-      afterSeconds: 35
-      message: *conflict
-      impact: *oldData
-      remedy: *endQuery
   replica:
     begins: entering standby mode
     restores: starting (?:archive|point-in-time) recovery|recovery stopping (?:before|after|at)

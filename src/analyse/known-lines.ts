@@ -98,11 +98,10 @@ const isOfRun = (match: Match | undefined, { startMs, skewMs }: Run): match is M
   match !== undefined && match.line.atMs - skewMs >= startMs - START_TOLERANCE_MS;
 
 const faultOf = (rule: FaultRule, matches: Matches, run: Run): InternalFault | readonly [] => {
-  const { has, until: _until, untilTitle: _untilTitle, lasts: _lasts, afterSeconds, ...fault } = rule;
+  const { has, until: _until, untilTitle: _untilTitle, lasts: _lasts, ...fault } = rule;
   const match = matches.get(has);
   if (!isOfRun(match, run) || hasEnded(rule, matches, run.nowMs + run.skewMs)) return [];
   const sinceMs = match.firstMs - run.skewMs;
-  if (afterSeconds !== undefined && run.nowMs - sinceMs < 1000 * afterSeconds) return [];
   return { ...fault, sinceMs, log: redactLogLine(match.line).text };
 };
 

@@ -27,8 +27,6 @@ export const lineRulesBlock = <Duration extends z.ZodType>(
           untilTitle: pattern.exactOptional(),
           /** The fault ends this long after its last line. Without `until`, the default is 10 minutes. */
           lasts: duration.exactOptional(),
-          /** The fault counts only once its first line is this old. */
-          afterSeconds: z.number().positive().exactOptional(),
           ...faultKeys(text),
         }),
       )

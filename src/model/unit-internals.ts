@@ -61,7 +61,7 @@ export const titleRulesBlock = ({ text, shortName, block }: ValueSchemas, patter
          * `anybody`: that, or a second process matches `has`.
          */
         blocks: z.enum(['callers', 'anybody']).exactOptional(),
-        /** The rule must hold for this long, in place of the usual time. A first reading does not wait for it. */
+        /** The rule must hold for this long, in place of the usual time. A console's first reading does not wait for it. */
         afterSeconds: z.number().positive().exactOptional(),
         ...faultKeys(text),
       }),

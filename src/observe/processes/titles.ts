@@ -196,8 +196,8 @@ const withReplayProcesses = (
   );
 
 /**
- * Updates `state` from one listing. `isMatched`: a rule matches now. `isPending`: a match or a backlog is too recent to
- * count yet, but may do so within `LASTING_MS`.
+ * Updates `state` from one listing. `isMatched`: a rule matches now. `pendingMs`: for each match or backlog that is too
+ * recent to count yet, the time for which it must last.
  */
 const applyRules = (
   watchedUnits: readonly WatchedUnit[],
@@ -242,14 +242,18 @@ const applyRules = (
     };
     // A warning may stand for weeks, and its end is not urgent.
     const isMatched = candidates.some((candidate) => !(candidate.fault.warning && fault));
-    const isPending = fault === undefined && candidates.some(({ lastingMs }) => lastingMs <= LASTING_MS);
-    return { reading, isMatched, isPending };
+    const pendingMs = candidates
+      .filter((candidate) => fault === undefined || (fault.warning && !candidate.fault.warning))
+      .map(({ lastingMs }) => lastingMs);
+    return { reading, isMatched, pendingMs };
   });
   state.matchedSince = matchedSince;
   state.readings = results.map(({ reading }) => reading);
   return {
     isMatched: results.some(({ isMatched }) => isMatched),
-    isPending: results.some(({ isPending, reading }) => isPending || hasNewBacklog(reading, nowMs)),
+    pendingMs: results.flatMap(({ pendingMs, reading }) =>
+      hasNewBacklog(reading, nowMs) ? [...pendingMs, LASTING_MS] : pendingMs,
+    ),
   };
 };
 
@@ -266,7 +270,7 @@ export const titlesCollector = defineCollector({
   maxWaitMs: 5000,
   keepsState: true,
   newState: (): State => ({ matchedSince: new Map(), readings: [], invocations: '', dueMs: 0 }),
-  read: async ({ shell, clock, cluster, focus, node, topology, snapshot, plans }, state) => {
+  read: async ({ shell, clock, cluster, focus, node, topology, snapshot, plans, isOnce }, state) => {
     const watchedUnits = (snapshot?.units ?? []).filter(isUp).flatMap((unit) => {
       const { titles: rules, logLines: lineRules } = serviceByUnit(topology, unit.unit) ?? {};
       const delaysRequests = focus?.delaysRequests(unit) === true;
@@ -278,19 +282,22 @@ export const titlesCollector = defineCollector({
     const hasNewInvocation = invocations !== state.invocations;
     if (!hasNewInvocation && !plans?.length && clock.monotonic() < state.dueMs) return state.readings;
     const isFirstReading = !cluster?.facts.titles.get(node.name)?.length;
-    const deadlineMs = clock.monotonic() + LASTING_MS + MATCHED_INTERVAL_MS;
+    const startMs = clock.monotonic();
+    // A console can leave a longer rule to its later readings, but a one-shot command has no others.
+    const isWorthWaiting = (lastingMs: number): boolean =>
+      (isOnce === true || lastingMs <= LASTING_MS) &&
+      clock.monotonic() - startMs <= lastingMs + MATCHED_INTERVAL_MS;
     for (;;) {
       const result = await shell.run(titlesCommand(watchedUnits), { isShared: true });
       if (!result.ok) return undefined;
       const processes = parseProcesses(result.stdout);
-      const { isMatched, isPending } = applyRules(watchedUnits, processes, state, clock.now());
+      const { isMatched, pendingMs } = applyRules(watchedUnits, processes, state, clock.now());
       state.readings = await withReplayProcesses(shell, watchedUnits, processes, state.readings);
       state.invocations = invocations;
       // The processes of a new run may be too young to show its role.
       state.dueMs = isMatched || hasNewInvocation ? 0 : clock.monotonic() + IDLE_INTERVAL_MS;
       // A title has no timestamp, so the first reading is repeated until each match ends or has lasted long enough.
-      if (!isFirstReading || !isPending || clock.monotonic() > deadlineMs || shell.signal.aborted)
-        return state.readings;
+      if (!isFirstReading || !pendingMs.some(isWorthWaiting) || shell.signal.aborted) return state.readings;
       await pause(MATCHED_INTERVAL_MS / 2, shell.signal);
     }
   },

@@ -150,26 +150,3 @@ describe('a promotion in the log', () => {
     expect(rivalsOf(...members)).toEqual([]);
   });
 });
-
-describe('a logged wait of the replay for a query', () => {
-  const finished = logOf('postgresql-conflict');
-  const waiting = finished.slice(
-    0,
-    finished.findIndex((line) => line.includes('finished waiting')),
-  );
-  const causesWith = (replica: Member) =>
-    evaluate(POSTGRESQL, { role: 'leader' }, { role: 'follower', ...replica }).causes.map(
-      ({ summary }) => summary,
-    );
-
-  test('is a fault at first sight once it has outlasted the default delay', () => {
-    expect(causesWith({ log: waiting, agoMs: 40_000 })).toEqual([
-      expect.stringContaining('waits for a query'),
-    ]);
-  });
-
-  test('is no fault before that, or after its end', () => {
-    expect(causesWith({ log: waiting, agoMs: 30_000 })).toEqual([]);
-    expect(causesWith({ log: finished, agoMs: 40_000 })).toEqual([]);
-  });
-});

@@ -3,7 +3,7 @@
  * process listings of a real PostgreSQL 17 with a primary (`main`) and a standby (`sb`).
  */
 import { readFileSync } from 'node:fs';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { newNodeAnalysis } from '../../../../src/analyse/analyse.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import { titlesCollector } from '../../../../src/observe/processes/titles.ts';
@@ -58,7 +58,6 @@ test('derives the roles of a healthy primary and standby, and reads process titl
       unit: 'postgresql@17-sb.service',
       invocation: 'a1',
       role: 'follower',
-      endedFaults: ['replay-wait'],
       positions: {
         atMs: 52_000,
         replay: { received: 50_470_552, segment: '000000010000000000000003', segmentBytes: 16 * 1024 ** 2 },
@@ -196,19 +195,40 @@ test('a replay that waits for a query is a fault only after PostgreSQL would hav
   expect((await pollFor(4, REPLAY_WAIT))[1]?.fault?.kind).toBe('replay-wait');
 });
 
-test('the first reading does not wait for a replay that waits for a query', async () => {
+test('the first reading of a console does not wait for a replay that waits for a query', async () => {
   const { node, read } = setUpCollector();
   node.stdout = REPLAY_WAIT;
   await read({ snapshot: { atMs: 0, units: topology.services.map(({ unit }) => makeUnit(unit)) } });
   expect(node.commands).toBe(1);
 });
 
-test('Patroni has the same rules for a replay that waits as plain PostgreSQL', () => {
-  const rulesOf = (name: string) => {
-    const { titles, logLines } = knownSoftwareNamed(name);
-    return [...(titles?.faults ?? []), ...(logLines?.faults ?? [])].filter(
-      ({ kind }) => kind === 'replay-wait',
-    );
+/** The one reading of a command such as `status`, beside a replay that waits for the next `waitMs`. */
+const readOnce = async (waitMs: number) => {
+  vi.useFakeTimers({ now: 0 });
+  onTestFinished(() => void vi.useRealTimers());
+  const clock = { ...systemClock, now: () => Date.now(), monotonic: () => Date.now() };
+  const run = async () => {
+    const stdout = Date.now() < waitMs ? REPLAY_WAIT : processListing('healthy');
+    return { ok: true, exitCode: 0, stdout, stderr: '' };
   };
+  const read = collectorOn(titlesCollector, { run }, { topology, clock, isOnce: true });
+  const readings = read({
+    snapshot: { atMs: 0, units: topology.services.map(({ unit }) => makeUnit(unit)) },
+  });
+  await vi.runAllTimersAsync();
+  return { fault: (await readings)?.[1]?.fault?.kind, tookMs: Date.now() };
+};
+
+test.each([
+  [0, { fault: undefined, tookMs: 0 }],
+  [29_000, { fault: undefined, tookMs: 29_000 }],
+  [Infinity, { fault: 'replay-wait', tookMs: 35_000 }],
+])('a one-shot command watches a wait of %d ms until it ends or is a fault', async (waitMs, expected) => {
+  expect(await readOnce(waitMs)).toEqual(expected);
+});
+
+test('Patroni has the same rules for a replay that waits as plain PostgreSQL', () => {
+  const rulesOf = (name: string) =>
+    knownSoftwareNamed(name).titles?.faults.filter(({ kind }) => kind === 'replay-wait');
   expect(rulesOf('patroni')).toEqual(rulesOf('postgresql'));
 });
