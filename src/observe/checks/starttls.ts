@@ -56,7 +56,8 @@ const DIALOGUES: Readonly<Record<StartTlsProtocol, Dialogue>> = {
   ftp: {
     steps: [
       numbered('', /^220 /mu),
-      numbered('FEAT\r\n', /^ AUTH TLS\b/imu),
+      // vsftpd does not list AUTH TLS, but only the commands that come with it.
+      numbered('FEAT\r\n', /^ (?:AUTH TLS|PBSZ)\b/imu),
       numbered('AUTH TLS\r\n', /^234/u),
     ],
     goodbye: 'QUIT\r\n',
@@ -135,7 +136,7 @@ export const probeStartTls = (
 ): Promise<ProbeResult> =>
   new Promise((resolve) => {
     const dialogue = DIALOGUES[protocol];
-    const { atMs, total } = startStopwatch(clock);
+    const { atMs, total, result } = startStopwatch(clock);
     let connectTime: ReturnType<typeof total> | undefined;
     let hasEnded = false;
 
@@ -157,9 +158,13 @@ export const probeStartTls = (
       resolve(dialler.resultOf(target, certificate, { atMs, phases }, outcome));
     };
     const limitTo = (ms: number): (() => void) =>
-      startDeadline(ms, signal, (cause) =>
-        end(overdueFailure(cause, connection.stage, ms, connection.pendingConnect?.refusal())),
-      );
+      startDeadline(ms, signal, (cause) => {
+        const failure = overdueFailure(cause, connection.stage, ms, connection.pendingConnect?.refusal());
+        if (cause === 'timeout' || connectTime === undefined) return end(failure);
+        // The caller is released at once, but the conversation gets a moment to reach its goodbye.
+        resolve(result({ failure }));
+        endDeadline = clock.after(GOODBYE_MS, end);
+      });
 
     const connection = dialler.dial(
       target,

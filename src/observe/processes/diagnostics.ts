@@ -4,6 +4,7 @@
  * invocation of its unit, and a query is one reading of the node.
  */
 import { isIP } from 'node:net';
+import { isStartTlsCheck } from '../../model/checks/certificates.ts';
 import { checkKindOf } from '../../model/checks/kinds.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import type {
@@ -51,6 +52,8 @@ export const diagnosticsParts = (units: readonly UnitName[], pids: readonly numb
 const portsOn = ({ service, node }: InstanceState, { topology, inventory }: Cluster) => {
   const { checks = [], ports = [] } = serviceByName(topology, service) ?? {};
   const checkedPorts = checks.flatMap((spec) => {
+    // Such a port logs a connection that ends without a goodbye.
+    if (isStartTlsCheck(spec)) return [];
     const { protocol } = checkKindOf(spec);
     return protocol && [undefined, '127.0.0.1', '{address}'].includes(spec.host)
       ? {

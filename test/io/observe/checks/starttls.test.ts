@@ -37,7 +37,7 @@ const ANSWERS: Readonly<Record<StartTlsProtocol, readonly string[]>> = {
     'a OK Begin TLS.\r\n',
   ],
   pop3: ['+OK Dovecot ready.\r\n', '+OK\r\nCAPA\r\nSTLS\r\n.\r\n', '+OK Begin TLS.\r\n'],
-  ftp: ['220 (vsFTPd 3.0.5)\r\n', '211-Features:\r\n AUTH TLS\r\n211 End\r\n', '234 Proceed.\r\n'],
+  ftp: ['220 (vsFTPd 3.0.5)\r\n', '211-Features:\r\n PBSZ\r\n211 End\r\n', '234 Proceed.\r\n'],
   postgresql: ['', 'S'],
 };
 const GOODBYES = [
@@ -62,12 +62,16 @@ const poll = async (
   starttls: StartTlsProtocol,
   answers: readonly string[],
   certificate?: IssuedCertificate,
+  stop?: AbortController,
 ) => {
   let rest = '';
   const converse = (socket: Socket, [answer = '', ...later]: readonly string[]): void => {
     socket.write(answer);
     if (later.length > 0) {
-      socket.once('data', () => converse(socket, later));
+      socket.once('data', () => {
+        stop?.abort();
+        converse(socket, later);
+      });
       return;
     }
     const stream = certificate ? new TLSSocket(socket, { isServer: true, ...certificate }) : socket;
@@ -88,7 +92,7 @@ const poll = async (
     random: () => 0.5,
   });
   onTestFinished(() => prober.close());
-  const result = await prober.probe(target, signal);
+  const result = await prober.probe(target, stop?.signal ?? signal);
   await expect.poll(server.open).toBe(0);
   return { target, result, rest };
 };
@@ -108,7 +112,7 @@ it.each(GOODBYES)(
 );
 
 it.each(GOODBYES)('passes if %s offers no TLS, and does not insist', async (protocol, goodbye) => {
-  const answers = ANSWERS[protocol].slice(0, 2).map((one) => one.replace(/STARTTLS|STLS|AUTH TLS|^S$/u, 'N'));
+  const answers = ANSWERS[protocol].slice(0, 2).map((one) => one.replace(/STARTTLS|STLS|PBSZ|^S$/u, 'N'));
   const { result, rest } = await poll(protocol, answers);
   expect([result.ok, result.certificate, rest]).toEqual([true, undefined, goodbye]);
 });
@@ -124,6 +128,15 @@ it.each([
     await ca.issue({ commonName: CA_NAME, ...EXPIRED }),
   );
   expect([result.ok, result.certificate === undefined]).toEqual([isIgnored, isIgnored]);
+});
+
+it('says goodbye although it is stopped in the middle of the conversation', async () => {
+  expect(
+    await poll('smtp', ['220 mail ESMTP\r\n', '250 mail\r\n'], undefined, new AbortController()),
+  ).toMatchObject({
+    result: { failure: { kind: 'timeout' } },
+    rest: 'QUIT\r\n',
+  });
 });
 
 it('gives up on an endless greeting', async () => {
