@@ -10,6 +10,7 @@ import type { Config } from '../config/types.ts';
 import { evaluateCluster } from '../diagnose/evaluate.ts';
 import { slowLimitMs, tookTooLong } from '../diagnose/health/check-verdict.ts';
 import { isLagUndecided } from '../diagnose/health/replication.ts';
+import { isFirstSign } from '../diagnose/incident/first-signs.ts';
 import { lagOfPoll } from '../facts/console-lag.ts';
 import { applyObservations, emptyFacts, failureOf } from '../facts/fold-facts.ts';
 import { isolateUnreadable } from '../facts/unreadable-observations.ts';
@@ -19,6 +20,7 @@ import { tryRead } from '../lib/try-read.ts';
 import { isDatesCheck } from '../model/checks/certificates.ts';
 import type { Cluster, EvaluationOptions, InstanceState } from '../model/cluster.ts';
 import type { CheckTarget, NodeName } from '../model/inventory.ts';
+import { unconfirmedFailures } from '../model/lookup.ts';
 import type { Observation, ProbeResult } from '../model/observation.ts';
 import { expectedTargets } from '../model/topology/graph.ts';
 import type { Prober } from '../observe/checks/prober.ts';
@@ -32,6 +34,8 @@ import { createWatch, type Watch } from './watch.ts';
 
 /** Pause before a failed check is polled again, long enough for a short packet loss to pass. */
 const RETRY_PAUSE_MS = 250;
+/** A first sign is confirmed or dismissed within these polls. */
+const SIGN_POLLS = { most: 12, pauseMs: 1000 };
 /** New evidence may reveal a new fault, which calls for evidence in turn. That is followed this many times. */
 const MAX_EVIDENCE_ROUNDS = 3;
 
@@ -238,6 +242,22 @@ const pollUndecidedGroups = async (run: PollRun): Promise<void> => {
   if (checks.length > 0) await pollAgain(checks);
 };
 
+/**
+ * Repeats the checks whose single timeout is all that keeps the cluster from being called healthy, until the console
+ * would have confirmed or dismissed that sign.
+ */
+const pollFirstSigns = async (run: PollRun): Promise<void> => {
+  const { context, evaluator } = run;
+  for (let round = 0; round < SIGN_POLLS.most && !context.stopped.aborted; round += 1) {
+    const cluster = evaluator.cluster();
+    const checks = cluster.findings.slice(0, 1).some(isFirstSign) ? unconfirmedFailures(cluster) : [];
+    if (checks.length === 0) return;
+    await pause(SIGN_POLLS.pauseMs, context.stopped);
+    await createCheckRounds(run).pollAgain(checks.map(({ target }) => target));
+    evaluator.evaluatePending();
+  }
+};
+
 /** Reads what the evaluations call for, until no new fault appears. Resolves with the final evaluation. */
 const readEvidence = async ({ watch: { tasks, poller }, evaluator }: PollRun): Promise<Cluster> => {
   let hadNewFault = true;
@@ -266,6 +286,7 @@ const settle = async (run: PollRun): Promise<Cluster> => {
   if (evaluatePending().causes.length > 0) context.onProblem?.();
   await Promise.all([pollUndecidedGroups(run), watch.tasks.readMemoryUsage(context.stopped)]);
   if (pendingObservations.length > 0) evaluatePending();
+  await pollFirstSigns(run);
   if (!context.stopped.aborted) saveServiceHistory(config, evaluator.cluster().services);
   return readEvidence(run);
 };

@@ -28,8 +28,10 @@ it.each([
 ] as const)(
   'the command in the hint of the scenario %s opens the expected confirmation or refusal',
   async (scenario, expected) => {
-    const { screen, world } = await openSimulated({ ...SMALL_TERMINAL, scenario });
+    const { screen, world, clock } = await openSimulated({ ...SMALL_TERMINAL, scenario });
     await screen.until(HEALTHY);
+    // The account's rights are read after the first verdict, while a person reads the hint.
+    await clock.advance(3000);
     // The hint quotes a palette command, as in ":restart …".
     await screen.press(...paletteKeys(/":(.*)"/u.exec(world.scenario.hint ?? '')?.[1] ?? ''));
     await screen.until(expected, 5000);

@@ -106,7 +106,7 @@ it('the log view jumps to a typed time, and G resumes following', async () => {
   expect(await screen.press('/', CTRL_U, '@03:00:10', 'enter')).toMatch(/paused.*❯03:00:1/su);
   await screen.press('/', '@01:00', 'enter');
   await screen.until('not following');
-  expect(lines.findLast((line) => line.includes('journalctl'))).toContain(
+  expect(lines.findLast((line) => line.startsWith('journalctl'))).toContain(
     `--until=@${Date.UTC(2026, 2, 2, 1, 1) / 1000}`,
   );
   await screen.press('G');

@@ -34,7 +34,7 @@ it('describes a healthy cluster in JSON', async () => {
   expect(schemaErrors({ ...json, verdict: 'fine' })).not.toEqual([]);
 });
 
-it('sends a healthy node 20 different commands in five round trips', async () => {
+it('sends a healthy node 22 different commands in five round trips', async () => {
   const { fakeSsh, clock, run } = simulate();
   const roundTripMs = 400;
   const commands: { readonly line: string; readonly atMs: number }[] = [];
@@ -49,7 +49,7 @@ it('sends a healthy node 20 different commands in five round trips', async () =>
     ({ atMs }, index) => atMs - (commands[index - 1]?.atMs ?? -Infinity) > roundTripMs / 2,
   );
   expect([commands.length, new Set(commands.map(({ line }) => line)).size, firstOfEachRound.length]).toEqual([
-    20, 20, 5,
+    22, 22, 5,
   ]);
 });
 

@@ -18,6 +18,7 @@ import {
   isUp,
   unitEndOf,
 } from '../../model/unit-state.ts';
+import { wasInterrupted } from '../reasons/unit-end.ts';
 import { type Assessor, plainVerdict } from './evaluation-input.ts';
 
 /** The unit's latest run in this boot, with its time on the node's monotonic clock. */
@@ -56,15 +57,12 @@ export const lastEndedRun = (runs: readonly JobRun[]): JobRun | undefined =>
 export const isOsJob = ({ timer, name }: JobFacts): boolean =>
   timer !== undefined && (OS_UNIT_NAMES.has(name) || name.startsWith('systemd-'));
 
-/** The results of a job that a shutdown has interrupted, or has kept from starting. */
-const INTERRUPTED: ReadonlySet<string | undefined> = new Set(['signal', 'dependency']);
-
 /** The failed run of a timer's job that no later run has made up for; usually undefined. */
 const unrepairedFailure = (job: JobFacts, runs: readonly JobRun[]): JobRun | undefined => {
   const run = lastEndedRun(runs);
   if (run?.outcome !== 'failed') return undefined;
   // The distribution's jobs often fail while an image is built or a node shuts down, and nobody misses that run.
-  return job.isPackaged && (isOsJob(job) || INTERRUPTED.has(run.end?.result)) ? undefined : run;
+  return job.isPackaged && (isOsJob(job) || wasInterrupted(run.end)) ? undefined : run;
 };
 
 /** The timer jobs of a node whose last run in the journal has failed. */

@@ -120,3 +120,7 @@ export const resultText = ({ failedCommand, ...unit }: UnitEnd): string => {
       return unit.result;
   }
 };
+
+/** Whether a run has ended as it does when a shutdown interrupts it, or keeps it from starting. */
+export const wasInterrupted = (end: { readonly result?: string | undefined } | undefined): boolean =>
+  end?.result === 'signal' || end?.result === 'dependency';

@@ -8,7 +8,7 @@ import type { JobRun } from '../../model/job-schema.ts';
 import { CLD_EXITED, CLD_KILLED, isRunning } from '../../model/unit-state.ts';
 import type { Lines } from '../collect/parts.ts';
 import { blocksIn, pairsIn } from '../systemd/properties.ts';
-import { type LoggedRefusal, newestRefusals, parseRefusal } from './refusals.ts';
+import { type LoggedRefusal, newestRefusals, parseRefusal } from './refusal-lines.ts';
 
 export type CronDaemon = {
   readonly unit: string;
