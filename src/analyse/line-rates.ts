@@ -111,12 +111,40 @@ const joinedUntil = (bins: readonly Bin[], untilMs: number): readonly Bin[] =>
       ),
   );
 
+/** A burst has `factor` times the later rate, with this `surprise`. The lines after it must last for `restMs`. */
+const BACKLOG = { factor: 1.5, surprise: 7, restMs: 30_000 };
+
+/**
+ * The joined bins without a burst in the first half of the time since `fromMs`, and without all that came before it.
+ * A program that works off a backlog at its start is much faster than it is later.
+ */
+const afterBacklog = (joined: readonly Bin[], fromMs: number): readonly Bin[] => {
+  const toMs = joined.at(-1)?.toMs ?? 0;
+  const latestMs = Math.min((fromMs + toMs) / 2, toMs - BACKLOG.restMs);
+  const linesPerPiece = linesPerBurst(joined.filter((bin) => bin.fromMs >= latestMs));
+  const total = countWithin(joined, fromMs - 1, toMs) / linesPerPiece;
+  let best = { index: 0, surprise: BACKLOG.surprise };
+  let laterCount = 0;
+  for (const [index, bin] of [...joined.entries()].toReversed()) {
+    if (bin.fromMs <= fromMs) break;
+    laterCount += bin.count / linesPerPiece;
+    const early = { count: total - laterCount, ms: bin.fromMs - fromMs };
+    const later = { count: laterCount, ms: toMs - bin.fromMs };
+    const isBurst =
+      bin.fromMs <= latestMs && early.count * later.ms > BACKLOG.factor * later.count * early.ms;
+    const surprise = isBurst ? surpriseOf(early, later) : 0;
+    if (surprise > best.surprise) best = { index, surprise };
+  }
+  return joined.slice(best.index);
+};
+
 /** The usual rate of the lines up to `untilMs`; undefined if they were too few, or came too briefly, to have one. */
 export const usualRateOf = (bins: readonly Bin[], untilMs: number): UsualRate | undefined => {
-  const joined = joinedUntil(bins, untilMs);
-  const toMs = joined.at(-1)?.toMs ?? 0;
+  const all = joinedUntil(bins, untilMs);
+  const toMs = all.at(-1)?.toMs ?? 0;
+  const joined = afterBacklog(all, firstMsOf(all, toMs - USUAL.ms));
   const linesPerPiece = linesPerBurst(joined);
-  const pauses = pausesBetween(joined);
+  const pauses = pausesBetween(all);
   const startsMs = [
     firstMsOf(joined, toMs - USUAL.ms),
     ...USUAL.events.map((events) => startOfLast(joined, events * linesPerPiece)),

@@ -99,13 +99,25 @@ export const usualWork = (log: FlowLog, onsetMs: number): readonly Work[] => {
   return [...flows, ...parts].flatMap((flow) => workOf(flow, onsetMs, log) ?? []);
 };
 
+/**
+ * In a slow log, chance alone makes pauses that outlast `MIN_LOSS_MS`, and a console that watches for hours sees the
+ * longest of them. So its drops need more surprise: all of `surprise` from a mean pause of `slowMs` on, and none up to
+ * `fastMs`. test/helpers/random-logs.ts measures the false alarms that remain.
+ */
+const CHANCE_MARGIN = { surprise: 4, fastMs: 2000, slowMs: 4000 };
+
+const chanceMarginOf = ({ usual }: Work): number => {
+  const { surprise, fastMs, slowMs } = CHANCE_MARGIN;
+  return surprise * Math.min(1, Math.max(0, (usual.meanPauseMs - fastMs) / (slowMs - fastMs)));
+};
+
 const surpriseOfLoss = ({ bins, usual, opening }: Work): number =>
   surpriseOfDrop(bins, usual, { fromMs: opening.fromMs + MIN_LOSS_MS, toMs: opening.toMs });
 
 const isMissing = (work: Work): boolean =>
   work.opening.toMs - work.opening.fromMs >= MIN_LOSS_MS &&
   shareOfUsual(work.bins, work.usual, work.opening) < DROPPED_SHARE &&
-  surpriseOfLoss(work) >= CERTAIN.oneForOne;
+  surpriseOfLoss(work) >= CERTAIN.oneForOne + chanceMarginOf(work);
 
 /** Whether new lines come in the place of the work: other lines of success, or any that a new run has brought. */
 const isReworded = ({ kinds, usual, opening, bins }: Work, log: FlowLog): boolean => {
@@ -199,7 +211,7 @@ const endsWithNewError = ({ kinds, bins }: Flow, work: Work, log: FlowLog): bool
   // A batch that has ended says so.
   kindsNewSince([...log.results, ...log.chatter], lastMsOf(bins) - 1).length === 0;
 
-const explainsLoss = (failure: Flow, work: Work, log: FlowLog): boolean => {
+const explainsLoss = (failure: Flow, work: Work): boolean => {
   const { usual, opening } = work;
   // Failures beside work at its usual rate do not explain why that work has ended later.
   const untilLast = { fromMs: opening.fromMs, toMs: lastMsOf(work.bins, opening.toMs) };
@@ -207,9 +219,9 @@ const explainsLoss = (failure: Flow, work: Work, log: FlowLog): boolean => {
     shareOfUsual(work.bins, usual, untilLast) < DROPPED_SHARE ? untilLast.fromMs : untilLast.toMs;
   const count = countWithin(failure.bins, fromMs, opening.toMs);
   const lastedMs = lastMsOf(failure.bins, opening.toMs) - firstMsOf(failure.bins, fromMs);
+  // A batch may end with an error or two, just like a worker that has died. Such work has only stopped.
+  if (count < REPEATING.lines || lastedMs < REPEATING.forMs) return false;
   const surprise = surpriseOfLoss(work);
-  if (count < REPEATING.lines || lastedMs < REPEATING.forMs)
-    return surprise >= CERTAIN.weakSigns && endsWithNewError(failure, work, log);
   const leftShare = shareOfUsual(work.bins, usual, opening);
   const perMissing = shareOfUsual(failure.bins, usual, opening) / (1 - leftShare);
   const perMissingEvent = perMissing * usual.linesPerEvent;
@@ -217,7 +229,8 @@ const explainsLoss = (failure: Flow, work: Work, log: FlowLog): boolean => {
   const isFlood = perMissing > IN_PLACE.most;
   if (failure.outcome === 'refusal')
     return surprise >= CERTAIN.weakSigns && isEnough && !isFlood && leftShare <= LEFT_BESIDE_REFUSALS;
-  if (surprise < CERTAIN.failures && perMissingEvent < IN_PLACE.oneForOne) return false;
+  if (surprise < CERTAIN.failures + chanceMarginOf(work) && perMissingEvent < IN_PLACE.oneForOne)
+    return false;
   // A program that cannot work at all may say so only now and then.
   return failure.outcome === 'error'
     ? isEnough || leftShare <= STOPPED_SHARE
@@ -234,7 +247,7 @@ export const failuresInPlaceOf = (work: Work, log: FlowLog): Flow | undefined =>
         risen.flatMap((flow) => (flow.outcome === outcome ? flow.kinds : [])),
       ),
     )
-    .find((failure) => failure.kinds.length > 0 && explainsLoss(failure, work, log));
+    .find((failure) => failure.kinds.length > 0 && explainsLoss(failure, work));
 };
 
 /** The work is back at `share` of its usual rate, in the last `fromMs` or any multiple, if that is no chance. */

@@ -8,6 +8,7 @@ import { lostSuccessOf, mayHaveLostSuccess } from '../../../src/analyse/lost-suc
 import { reportsFailure } from '../../../src/logs/error-line.ts';
 import { templateOf } from '../../../src/logs/line-kind.ts';
 import type { LogLine } from '../../../src/model/observation.ts';
+import { falseAlarmOf } from '../../helpers/random-logs.ts';
 
 const MINUTE = 60;
 const HOUR = 3600;
@@ -197,8 +198,28 @@ test('a shipper that works once a minute has failed after three tries', () => {
   expect(statesAt([100, 160, 1000], lines)).toEqual([undefined, 'failing', 'failing']);
 });
 
-test('one error is enough if the work ends with it, unless the program says that it has finished', () => {
-  const lines = [...regular(SENT, -600, 0, 1), lineAt('ERROR consumer thread died', 0)];
+test('a batch whose last line is a new error has only stopped', () => {
+  const lines = [...regular(SENT, -600, 0, 1), lineAt(NOT_SENT, 0)];
+  expect(statesAt([30, 5 * MINUTE, 20 * MINUTE], lines)).toEqual(['stopped', 'stopped', 'stopped']);
+});
+
+test.each([
+  ['at once', regular(SENT, -120, -119.9, 0.001)],
+  ['within ten seconds', regular(SENT, -130, -120, 0.1)],
+  ['within a minute', regular(SENT, -180, -120, 0.25)],
+])('a backlog that was worked off %s is no part of the usual rate', (_, backlog) => {
+  const lines = [...backlog, ...regular(SENT, -118.5, 0, 1.5), ...regular(NOT_SENT, 0, 60, 1.5)];
+  expect(resultAt(22, lines)).toMatchObject({ state: 'failing', usual: { perMinute: 40 } });
+});
+
+test('slow random logs with harmless failures raise no alarm in three hours', () => {
+  // These seeds are among the one in a hundred that raise an alarm without the margin for chance.
+  const hardSeeds = [203, 585, 708, 742, 786, 904, 950, 1208, 1257, 1328, 1355, 1400, 1410, 1441];
+  expect([...SEEDS, ...hardSeeds].flatMap((seed) => falseAlarmOf(seed) ?? [])).toEqual([]);
+});
+
+test('a worker that gives up after several errors has failed, unless it says that it has finished', () => {
+  const lines = [...regular(SENT, -600, -10, 1), ...regular('ERROR cannot reach the queue', -9, 1, 3)];
   expect(resultAt(5 * MINUTE, lines)).toMatchObject({ state: 'failing', failure: { perMinute: 0 } });
   expect(resultAt(5 * MINUTE, [...lines, lineAt('INFO end of the batch', 1)])?.state).not.toBe('failing');
 });
