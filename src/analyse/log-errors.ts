@@ -67,9 +67,27 @@ const byOurClock = ({ resumed, ...pattern }: ErrorPattern, skewMs: number): Erro
   ...(resumed && { resumed: { ...resumed, atMs: resumed.atMs - skewMs } }),
 });
 
+/** For `forMs` after its first line, an error is a first sign, which expires unless its return is reported in time. */
+const YOUNG_ERROR = { forMs: 60_000, pauseMs: 5000 };
+
+/** Whether an error that is still young has come back after a pause, and later than `reportedMs`. */
+const hasRecurred = ({ bins }: Series, reportedMs: number): boolean =>
+  bins.some(
+    ({ fromMs }, index) =>
+      fromMs > reportedMs &&
+      fromMs - (bins[index - 1]?.toMs ?? fromMs) >= YOUNG_ERROR.pauseMs &&
+      fromMs - (bins[0]?.fromMs ?? 0) < YOUNG_ERROR.forMs,
+  );
+
 /** Whether a log has an error again after a pause. That is rare by definition, and may be the result of an action. */
 const haveErrorsResumed = (logs: readonly WatchedLog[], { patterns }: LogReports): boolean =>
-  logs.some((log) => lastErrorMs(log) - (patterns?.lastErrorsMs.get(log.name) ?? Infinity) > ENDED_MS);
+  logs.some((log) => {
+    const reportedMs = patterns?.lastErrorsMs.get(log.name) ?? Infinity;
+    return (
+      lastErrorMs(log) - reportedMs > ENDED_MS ||
+      errorSeriesOf(log).some((one) => hasRecurred(one, reportedMs))
+    );
+  });
 
 /**
  * Returns the notable error patterns of all logs, dated by our clock. A recent result is reused, unless it is empty, or

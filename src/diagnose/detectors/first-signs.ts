@@ -20,6 +20,8 @@ import type { Detection, Detector } from './detector.ts';
 
 /** A sign that no other detector has confirmed within this time is dismissed, ms. */
 const SIGN_MS = 15_000;
+/** An error that keeps coming back stays a sign for up to this long, because it takes several bursts to confirm it, ms. */
+const RECURRING_SIGN_MS = 60_000;
 /** The errors and waits that a restart causes have ended this long after it, ms. */
 const AFTER_START_MS = 3000;
 const LONG_WAIT_MS = 1000;
@@ -34,7 +36,7 @@ const isWatchedService = (instance: InstanceState, cluster: ClusterHealth): bool
   !isSystemOrJob(serviceByName(cluster.topology, instance.service)) &&
   !maintenanceFor(cluster, instanceSubject(instance));
 
-/** Whether something that was seen from `firstMs` to `lastMs` has just begun, and has outlasted the latest restart. */
+/** Whether something that was seen at `firstMs` is still news, and at `lastMs` has outlasted the latest restart. */
 const isNews = (firstMs: number, lastMs: number, cluster: ClusterHealth): boolean =>
   cluster.atMs - firstMs < SIGN_MS &&
   [...lastStarts(cluster)].every(
@@ -79,13 +81,20 @@ const failedChecks = (cluster: ClusterHealth): readonly Sign[] => {
   return [sign];
 };
 
+/** Whether the other detectors know enough about the unit's errors: they repeat, or its work goes on beside them. */
+const areErrorsJudged = ({ node }: InstanceState, unit: string, { facts }: ClusterHealth): boolean => {
+  const { errors = [], lostSuccesses = [] } = facts.logErrors.get(node) ?? {};
+  return [...errors.filter(({ isNew }) => isNew), ...lostSuccesses].some((one) => one.unit === unit);
+};
+
 /** A visitor chooses parts of a line about a request, so such a line counts only with a server error, and is not quoted. */
 const newErrors = (cluster: ClusterHealth): readonly Sign[] =>
-  newErrorPatterns(cluster, SIGN_MS)
-    .filter(
-      ({ instance, firstMs, lastMs }) =>
-        isWatchedService(instance, cluster) && isNews(firstMs, lastMs, cluster),
-    )
+  newErrorPatterns(cluster, RECURRING_SIGN_MS)
+    .filter(({ instance, unit, text, firstMs, lastMs }) => {
+      // Failed requests are judged by their share.
+      const isJudged = ACCESS_STATUS.test(text) || areErrorsJudged(instance, unit, cluster);
+      return isWatchedService(instance, cluster) && isNews(isJudged ? firstMs : lastMs, lastMs, cluster);
+    })
     .flatMap(({ instance, text, firstMs, isDefinite }): Sign | [] => {
       const sign = { subjects: [instanceSubject(instance)], sinceMs: firstMs };
       const title = titleOf(instance, cluster);

@@ -91,6 +91,26 @@ describe('a first error', () => {
     expect(sentenceOf(pollSite(world, 16, []))).toMatch(HEALTHY);
   });
 
+  it('stays while it comes back in bursts that are too few to be confirmed', () => {
+    const analysis = newNodeAnalysis();
+    const context = { focus: undefined, snapshot: undefined };
+    const unit = 'pooler.service';
+    let world = healthySite;
+    const sentences = Array.from({ length: 20 }, (_, poll) => {
+      const atMs = world.nowMs;
+      const line = { unit, atMs, text: 'disk error', priority: 3, from: 'unit' as const };
+      const lines = poll === 0 || poll === 6 ? [line] : [];
+      addMeasurement(analysis, { kind: 'journal-lines', lines, logs: new Map([[unit, unit]]) }, context);
+      const { logErrors } = addMeasurement(analysis, { kind: 'logs-read', atMs, skewMs: 0 }, context);
+      world = withError(world, logErrors?.patterns?.[0]);
+      const sentence = sentenceOf(world);
+      world = pollSite(world, 2, []);
+      return sentence;
+    });
+    expect(new Set(sentences.slice(0, 14))).toEqual(new Set(['pooler logs new errors on node01.']));
+    expect(sentences.at(-1)).toMatch(HEALTHY);
+  });
+
   it('is not quoted if it records a request, and is no sign if a client may have caused it', () => {
     const { headline } = evaluateWorld(withError(healthySite, { text: '"GET /chosen HTTP/1.1" 502 17' }));
     expect(headline).toMatchObject({ sentence: 'pooler logs failed requests on node01.', cause: undefined });
