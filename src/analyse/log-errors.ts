@@ -9,9 +9,10 @@ import type { UnitName } from '../model/topology.ts';
 import { withWatchedAlias } from '../model/unit-state.ts';
 import type { AnalysisContext } from './context.ts';
 import { type Echoes, findEchoes } from './echoes.ts';
-import { countOf } from './episodes.ts';
+import { countOf, SILENCE } from './episodes.ts';
 import { ENDED_MS, errorPatternOf } from './log-history/error-patterns.ts';
 import type { LogHistory } from './log-history/history.ts';
+import { episodesIn } from './log-history/kinds.ts';
 import { newKindsOf } from './log-history/new-kinds.ts';
 import { lineBeforeSilence, mayRepeat, repeatingErrors } from './log-history/repeating-errors.ts';
 import {
@@ -43,6 +44,22 @@ export const journalsWithoutPast = (history: LogHistory, nodeNowMs: number): rea
     .filter(({ past }) => past === undefined)
     .filter((log) => mayRepeat(log, nodeNowMs) || mayHaveLostSuccess(log.series, nodeNowMs))
     .map(({ name }) => name);
+
+/**
+ * Those of the `units` whose journals are not watched, but have had several errors lately. The feed and the summary of
+ * the journal show that without a query.
+ */
+export const unwatchedWithErrors = (
+  { logs }: LogHistory,
+  units: readonly UnitName[],
+  nodeNowMs: number,
+): readonly UnitName[] =>
+  units.filter((unit) => {
+    const log = logs.get(unit);
+    if (log === undefined || log.watchedAs !== undefined) return false;
+    const episodes = [...log.kinds.values()].flatMap((kind) => (kind.isError ? episodesIn([kind]) : []));
+    return countOf(episodes.filter(({ toMs }) => nodeNowMs - toMs < SILENCE.maxMs)) > 2;
+  });
 
 const MAX_ERRORS_PER_UNIT = 8;
 

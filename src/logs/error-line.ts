@@ -66,11 +66,11 @@ const REQUEST =
 export const isAboutRequest = (text: string): boolean => REQUEST.test(text);
 
 /**
- * A field, a tag such as `[error]`, `[core:crit]` or `[E]`, the prefix of glog or of etcd 3.4, `error:`, or a word in
+ * A field, a tag such as `[error]`, `[core:crit]` or `[E]`, the prefix of glog, CUPS or etcd 3.4, `error:`, or a word in
  * capitals.
  */
 const LEVEL_NOTATIONS =
-  /\b(?:level(?:_?name)?|lvl|severity)"?[=:] ?"?(\w+)|[[<](?:\w*:)?([A-Za-z]+)[\]>]|^([EFWI])\d{4} |\d ([EW]) \| |^([A-Za-z]{4,8}): |(?<![\p{L}\d_/=-])(\p{Lu}{3,11})(?![\p{L}\d_=])/gu;
+  /\b(?:level(?:_?name)?|lvl|severity)"?[=:] ?"?(\w+)|[[<](?:\w*:)?([A-Za-z]+)[\]>]|^([EFWI])\d{4} |^([EWID]) \[\d\d\/|\d ([EW]) \| |^([A-Za-z]{4,8}): |(?<![\p{L}\d_/=-])(\p{Lu}{3,11})(?![\p{L}\d_=])/gu;
 /** The numbers are those of pino and bunyan. The translations are those of PostgreSQL and Java. */
 const LEVELS = [
   [/^(?:[ef]|[56]0|err(?:or)?|fatal|ftl|crit(?:ical)?|alert|emerg(?:ency)?|panic|severe)$/iu, ERROR],

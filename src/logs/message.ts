@@ -18,6 +18,8 @@ const WITH_LOGGER = [
   String.raw`\d+:[A-Z] \d\d \w{3} \d{4} ${CLOCK} [#*.-]|[CEWNID] \|`,
   // Ceph: "7f06f2a1e440 -1", and "log_channel(cluster) log [ERR] :". Open vSwitch: "ovs|00026|reconnect|WARN|".
   String.raw`7[\da-f]{11} +-?\d\d?(?= )|log_channel\(\w+\) log \[[A-Z]{3}\]|(?:ovs)?\|?\d{5}\|[\w()-]+\|[A-Z]{3,4}\|`,
+  // CUPS: "E [31/Dec/2026:07:54:44 +0000]".
+  String.raw`[EWID] \[\d\d/\w{3}/\d{4}:${CLOCK} [+-]\d{4}\]`,
   // The ordinary level of PostgreSQL, and that of PgBouncer.
   'LOG(?=:  | [CS]-0x| [a-z])',
 ];

@@ -21,6 +21,8 @@ import {
   errorSubject,
   explainingErrors,
   isFromEarlierRun,
+  isOfStrayFile,
+  isOutsideServices,
   LOG_ERRORS,
   logErrorsOf,
   type NodeError,
@@ -50,6 +52,8 @@ const isReported = (error: NodeError, cluster: ClusterHealth): boolean => {
   const { instance, isHarmless } = error;
   if (!contradictsHealth(error, cluster) || (instance?.verdict ?? 'ok') !== 'ok') return false;
   if (isFromEarlierRun(cluster, error)) return false;
+  // Beside a fault of a service, such an error is at most a clue, and no further problem.
+  if (isOutsideServices(error, cluster) && !error.lostLines && hasOtherFault(cluster)) return false;
   return (
     !isHarmless ||
     Boolean(instance?.unit?.crashes) ||
@@ -87,7 +91,7 @@ const describeLostWork = (
   const { lostLines } = lostErrors[0] ?? errors[0] ?? {};
   // The service is down only if no other member may still do the work.
   const isDown =
-    lostErrors.length > 0 &&
+    lostErrors.some((error) => !isOfStrayFile(error)) &&
     membersOf(cluster, service).every((member) => lostErrors.some(({ node }) => node === member.node));
   const instances = firstPerNode(errors, cluster).flatMap(({ instance }) => instance ?? []);
   return {
@@ -246,6 +250,7 @@ const idleInstances = (cluster: ClusterHealth) => {
       loss.state === 'stopped' &&
       !loss.isOld &&
       instance.verdict === 'ok' &&
+      !serviceByName(cluster.topology, instance.service)?.system &&
       isOfPresentRun(loss, instance.node, cluster),
   );
   // Any outage leaves the services behind it without work.

@@ -16,6 +16,7 @@ import {
   severityOf,
   statesReason,
 } from '../../logs/error-line.ts';
+import { unrotatedPath } from '../../logs/file-lines.ts';
 import { ERROR, INFO } from '../../logs/log-types.ts';
 import { messageOf } from '../../logs/message.ts';
 import { endedByItself } from '../../logs/runs.ts';
@@ -35,6 +36,7 @@ import {
   unhealthySince,
 } from '../../model/lookup.ts';
 import { maintenanceFor } from '../../model/maintenance-windows.ts';
+import { isReactiveDaemon } from '../../model/os-units.ts';
 import { isSystemOrJob, otherAccountUnits, serviceByName } from '../../model/topology/graph.ts';
 import { systemdName } from '../../model/topology/service-units.ts';
 import { serviceAt } from '../../model/topology/shared-unit-names.ts';
@@ -50,7 +52,10 @@ import { failingRequests, instanceTraffic } from './requests.ts';
 
 export const LOG_ERRORS = 'log-errors';
 
-/** A repeating error on a node. `name` is the service's name. `instance` is undefined for another account's unit. */
+/**
+ * A repeating error on a node. `name` is the service's name. `instance` is undefined for another account's unit, and
+ * for a file that belongs to no unit, whose path is then its `name` and its `unit`.
+ */
 export type NodeError = WeighedError & {
   readonly name: string;
   readonly node: string;
@@ -74,6 +79,33 @@ const mayBeCausedByOurCheck = ({ perMinute, text }: RepeatingError, { checks }: 
   EMPTY_CONNECTION.text.test(text) &&
   checks.some(({ kind }) => kind === 'tcp');
 
+export const isOfStrayFile = ({ unit }: RepeatingError): boolean => unit.startsWith('/');
+
+/** The output of a cron job is judged with the job's run. */
+const isOutputOfJob = ({ node, unit }: NodeError, { facts }: ClusterHealth): boolean =>
+  (facts.jobs.get(node)?.jobs ?? []).some(
+    ({ cron }) => cron?.output && unrotatedPath(cron.output.path) === unit,
+  );
+
+/** Whether the error is of the operating system, or of an unknown program. Nothing says that a service needs either. */
+export const isOutsideServices = (error: NodeError, { topology }: ClusterHealth): boolean =>
+  isOfStrayFile(error) || serviceByName(topology, error.name)?.system === true;
+
+/** The bursts of a daemon that reacts to devices, interfaces and sessions are over within this time, ms. */
+const CHATTER_MS = 300_000;
+
+/**
+ * Whether an error outside the services is the ordinary noise of a host. Only a new error counts there, and that of a
+ * reactive daemon only at the level of an error, and once it has lasted.
+ */
+const isNoise = (error: NodeError, cluster: ClusterHealth): boolean => {
+  if (!isOutsideServices(error, cluster)) return false;
+  if (!error.isNew || isOutputOfJob(error, cluster)) return true;
+  return (
+    isReactiveDaemon(error.unit) && (severityOf(error) > ERROR || cluster.atMs - error.sinceMs < CHATTER_MS)
+  );
+};
+
 /** How little a line says about the cause of a fault. */
 const VAGUENESS = { critical: 0, internalError: 1, peerOrClientError: 2, accessLogLine: 3 };
 
@@ -94,7 +126,7 @@ const isReportedElsewhere = ({ instance, text }: NodeError, cluster: ClusterHeal
 
 /**
  * Returns the repeating errors that no maintenance covers, the most likely cause first. Those that cost no work come
- * last. The others are sorted by `vaguenessOf`, then by when they began, then by dependency level (dependencies first),
+ * last, after those outside the services. The others are sorted by `vaguenessOf`, then by when they began, then by dependency level (dependencies first),
  * then by severity.
  */
 export const logErrorsOf = oncePerCluster((cluster): readonly NodeError[] => {
@@ -106,8 +138,8 @@ export const logErrorsOf = oncePerCluster((cluster): readonly NodeError[] => {
       const nodeError = { ...error, name, node, instance };
       const isRelevant = service
         ? !mayBeCausedByOurCheck(error, service)
-        : otherAccountUnits(cluster.topology, node).includes(error.unit);
-      if (isReportedElsewhere(nodeError, cluster)) return [];
+        : isOfStrayFile(error) || otherAccountUnits(cluster.topology, node).includes(error.unit);
+      if (isReportedElsewhere(nodeError, cluster) || isNoise(nodeError, cluster)) return [];
       return isRelevant && !maintenanceFor(cluster, errorSubject(nodeError), LOG_ERRORS) ? nodeError : [];
     }),
   );
@@ -120,6 +152,7 @@ export const logErrorsOf = oncePerCluster((cluster): readonly NodeError[] => {
   return nodeErrors.toSorted(
     (one, other) =>
       Number(one.isHarmless ?? false) - Number(other.isHarmless ?? false) ||
+      Number(isOutsideServices(one, cluster)) - Number(isOutsideServices(other, cluster)) ||
       vaguenessOf(one) - vaguenessOf(other) ||
       timeSlotOf(one) - timeSlotOf(other) ||
       levelOf(one) - levelOf(other) ||
@@ -300,7 +333,7 @@ export const newErrorPatterns = (cluster: ClusterHealth, withinMs = Infinity) =>
   const sinceMs = Math.max(cluster.facts.startedAtMs + WATCHED_MS, cluster.atMs - withinMs);
   return withInstances(cluster, cluster.facts.logErrors, ({ patterns = [] }) =>
     errorsSince(patterns, sinceMs).filter(({ resumed }) => !resumed),
-  );
+  ).filter(({ instance }) => !serviceByName(cluster.topology, instance.service)?.system);
 };
 
 /**
@@ -344,6 +377,7 @@ const errorsWithReason = oncePerCluster((cluster) => [
     (error) =>
       mayBeNew(error, cluster) &&
       error.instance &&
+      !isOutsideServices(error, cluster) &&
       explainsFailure(error) &&
       !isFromEarlierRun(cluster, error),
   ),

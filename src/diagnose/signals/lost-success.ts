@@ -9,7 +9,6 @@ import { messageOf } from '../../logs/message.ts';
 import type { ClusterHealth } from '../../model/cluster.ts';
 import type { RepeatingError } from '../../model/log.ts';
 import type { LostSuccess } from '../../model/lost-success.ts';
-import { isSystemOrJob } from '../../model/topology/graph.ts';
 import { serviceAt } from '../../model/topology/shared-unit-names.ts';
 import { elapsedOnNode, isUp, unitIn } from '../../model/unit-state.ts';
 
@@ -35,7 +34,7 @@ const isSameMessage = (one: string, other: string): boolean =>
 export const isOfPresentRun = (loss: LostSuccess, node: string, cluster: ClusterHealth): boolean => {
   const snapshot = cluster.facts.units.get(node);
   const unit = unitIn(snapshot, loss.unit);
-  if (isSystemOrJob(serviceAt(cluster, node, loss.unit))) return false;
+  if (serviceAt(cluster, node, loss.unit)?.job) return false;
   // The units of other accounts are known only by their logs.
   if (snapshot === undefined || unit === undefined) return true;
   if (!isUp(unit)) return false;

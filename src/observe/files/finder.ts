@@ -8,6 +8,7 @@ import { posix } from 'node:path';
 import { unrotatedPath } from '../../logs/file-lines.ts';
 import { isFrontPage } from '../../model/checks/kinds.ts';
 import { isContainer } from '../../model/containers.ts';
+import { isReactiveDaemon, osDaemonsAmong } from '../../model/os-units.ts';
 import type { AccessLogSetting, LogSyntax } from '../../model/server-configuration.ts';
 import { withKillTimeout } from '../../model/text/shell-quote.ts';
 import { isSystemOrJob, serviceByUnit } from '../../model/topology/graph.ts';
@@ -30,10 +31,11 @@ import { fileNamesOfUnit, ownerByName } from './owner.ts';
 
 /**
  * The units of a node that may have log files, and the paths that the topology names for them. `proxies` are the units
- * whose service has a check of a site's front page.
+ * whose service has a check of a site's front page. `daemons` belong to the operating system, and own only the files in
+ * /var/log that are named after them.
  */
 export type LogOwners = Readonly<
-  Record<'units' | 'proxies', readonly UnitName[]> & { topologyPaths: Hint[] }
+  Record<'units' | 'proxies', readonly UnitName[]> & { topologyPaths: Hint[]; daemons?: readonly UnitName[] }
 >;
 /** A clue to a unit's log files: a path, which may have `*`, or the name of an account. */
 type Hint = { readonly unit: UnitName | undefined; readonly value: string };
@@ -59,6 +61,7 @@ export const logOwners = (topology: Topology, watchedUnits: readonly UnitName[])
   return {
     units,
     topologyPaths,
+    daemons: osDaemonsAmong(topology, watchedUnits),
     proxies: units.filter((unit) => serviceOf(unit)?.checks.some(isFrontPage)),
   };
 };
@@ -83,7 +86,7 @@ const PATH_IN_SETTING = /(?<![^\s"'=:])\/[^\s"';{]+/gu;
 const LOG_OPTION = /--[\w.-]{0,20}(?:logfile|logto|filepath)[ =](\/[^\s"]+)/giu;
 /** Paths that are not read: devices, and the files of rsyslog, which repeat the journal. */
 const IGNORED_PATH =
-  /^\/(?:dev|proc)\/|^\/var\/log\/(?:syslog|messages|secure|(?:auth|kern|mail|daemon|user)\.)/u;
+  /^\/(?:dev|proc)\/|^\/var\/log\/(?:syslog|messages|secure|(?:auth|cron|kern|mail|daemon|user)\.)/u;
 export const isSystemLog = (path: string): boolean => IGNORED_PATH.test(path);
 const FILES_MAX = 40;
 const HINT_LINES_MAX = 2000;
@@ -293,6 +296,13 @@ const asLogFile = (file: ListedFile, unit: UnitName, mentions: readonly NamedLog
   };
 };
 
+const daemonOf = ({ path }: ListedFile, daemons: readonly UnitName[]): UnitName | undefined =>
+  isInVarLog(path) && !isSystemLog(path) ? ownerByName(unrotatedPath(path), daemons) : undefined;
+
+/** The requests to a daemon of the operating system, such as CUPS, are not those of the cluster's users. */
+const isWorthReading = ({ path, bytes }: ListedFile, daemon: UnitName): boolean =>
+  bytes > 0 && !isNamedLikeAccessLog(path) && !isReactiveDaemon(daemon);
+
 /**
  * Assigns the listed files to their units. A file that is reached by several paths is kept once. `ownedFiles` also has
  * the files beyond `FILES_MAX`.
@@ -301,12 +311,16 @@ const assignToUnits = (
   listings: readonly Listing[],
   expectedLogs: readonly NamedLog[],
   guessUnit: (file: ListedFile) => UnitName | undefined,
+  daemons: readonly UnitName[],
 ) => {
   const filesById = new Map<string, LogFile>();
   const unowned: ListedFile[] = [];
   for (const file of listings.flatMap(({ files }) => files).filter(({ path }) => !isCompressed(path))) {
     const mentions = expectedLogs.filter(({ path }) => isNamedBy(path, file.path));
-    const unit = mentions[0]?.unit ?? guessUnit(file);
+    const serviceUnit = mentions[0]?.unit ?? guessUnit(file);
+    const daemon = serviceUnit ? undefined : daemonOf(file, daemons);
+    if (daemon && !isWorthReading(file, daemon)) continue;
+    const unit = serviceUnit ?? daemon;
     if (unit && (mentions.length > 0 || !filesById.has(file.id)))
       filesById.set(file.id, asLogFile(file, unit, mentions));
     else if (!unit && isSafePath(file.path)) unowned.push(file);
@@ -387,6 +401,7 @@ export const listLogFiles = async (
     listings,
     [...expectedLogs, ...logsFoundByContent(cache)],
     guessUnit,
+    owners.daemons ?? [],
   );
   return {
     ...assignment,

@@ -39,6 +39,7 @@ import { configuredFormats, knownServer, runsApplications } from './log-formats.
 import { fileNamesOfUnit } from './owner.ts';
 import type { Range, RangeContent } from './read-ranges.ts';
 import { noteUnreadLines, type SearchedLogs, searchKnownLines } from './search-known-lines.ts';
+import { strayFiles } from './stray-files.ts';
 
 /**
  * Logs without a request or an error for this long count as idle, ms. It is also the polling interval for a journal
@@ -59,6 +60,8 @@ const TOO_SLOW = { why: 'the node did not read them in time', remedy: 'plasmatop
 
 type State = LogFinderCache & {
   offsets?: Offsets;
+  /** The offsets in the files that belong to no unit. */
+  strayOffsets?: Offsets;
   /** By unit: until when its journal has been read, in seconds on the node's wall clock. */
   readonly journalTimes: Map<UnitName, number>;
   /** By unit: when its journal last had a request that counts, on the same clock. */
@@ -255,8 +258,8 @@ const accessLogParts = (state: State, results: readonly RangeResult[]): readonly
 /** Passes on the lines that are not requests, with the time that they cover. */
 const reportTextLines = (
   { analyse, snapshot }: CollectorRun,
-  { files, nowMs }: FoundLogs,
-  results: readonly RangeResult[],
+  { files, nowMs }: Pick<FoundLogs, 'files' | 'nowMs'>,
+  results: readonly { readonly range: Pick<UnitRange, 'file'>; readonly content: RangeContent }[],
 ): void => {
   for (const file of files.toReversed()) {
     const log = unrotatedPath(file.path);
@@ -386,6 +389,17 @@ const readAndSearch = async (run: CollectorRun, state: State, owners: LogOwners)
   };
 };
 
+/** Reads the new lines of the active files that belong to no unit, and resolves with those files. */
+const readStrayFiles = async (run: CollectorRun, state: State, foundLogs: FoundLogs) => {
+  const files = strayFiles(foundLogs);
+  const ranges = rangesToRead(files, state.strayOffsets);
+  const results = await readContents(run.shell, ranges);
+  if (results === undefined) return files;
+  state.strayOffsets = offsetsAfter(files, ranges, results, state.strayOffsets);
+  reportTextLines(run, { files, nowMs: foundLogs.nowMs }, results);
+  return files;
+};
+
 /**
  * Lets `listLogFiles` read the servers again after a start or stop, and regularly, because a reload changes no state.
  */
@@ -454,10 +468,11 @@ export const logFilesCollector = defineCollector({
       parts: accessLogParts(state, reading.results),
       incompleteUnits: blindSpots.flatMap(({ unit }) => unit ?? []),
     });
+    const strays = await readStrayFiles(run, state, foundLogs);
     state.needsFullSpeed = isBusy(run, foundLogs);
     const isIdle =
       analysis.requests.size === 0 &&
-      [foundLogs.files, servers, containers, blindSpots].every(({ length }) => length === 0);
+      [foundLogs.files, strays, servers, containers, blindSpots].every(({ length }) => length === 0);
     state.idle = isIdle ? { units: unitList, atMs: clock.monotonic() } : undefined;
     return traffic;
   },

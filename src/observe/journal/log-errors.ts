@@ -6,9 +6,10 @@
 import PQueue from 'p-queue';
 import { NEW_NORMAL_MS } from '../../analyse/baseline.ts';
 import type { Span } from '../../analyse/episodes.ts';
-import { journalsWithoutPast } from '../../analyse/log-errors.ts';
+import { journalsWithoutPast, unwatchedWithErrors } from '../../analyse/log-errors.ts';
 import { skewMsOf, wallReading } from '../../logs/align-clocks.ts';
 import type { LogLine, LogObservation, NodeUnits, WallReading } from '../../model/observation.ts';
+import { osDaemonsAmong } from '../../model/os-units.ts';
 import { otherAccountUnits, serviceByUnit } from '../../model/topology/graph.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { resolveUnitAliases } from '../../model/unit-state.ts';
@@ -88,10 +89,7 @@ const journalFeedState = ({ cluster, node }: CollectorRun) =>
 const tallyKeyOf = ({ topology }: CollectorRun, unit: UnitName): UnitName =>
   serviceByUnit(topology, unit)?.unit ?? unit;
 
-/**
- * The units whose errors are counted. Leaves out sshd and similar system services, because scanners on the internet
- * fill their logs with errors.
- */
+/** The units whose errors are counted from the start. A daemon of the operating system is added once it logs errors. */
 const unitsToCount = ({ topology, node }: CollectorRun, snapshot: NodeUnits): readonly UnitName[] => {
   const units = snapshot.units.flatMap(({ unit }) => (serviceByUnit(topology, unit)?.system ? [] : unit));
   return [...resolveUnitAliases(snapshot, units), ...otherAccountUnits(topology, node.name)];
@@ -163,8 +161,14 @@ const readMissingHistories = async (
   units: readonly UnitName[],
   nodeNowMs: number,
 ): Promise<void> => {
-  const readings = journalsWithoutPast(run.analysis.logs, nodeNowMs).map((log) => async () => {
-    const serviceUnits = units.filter((unit) => tallyKeyOf(run, unit) === log);
+  const { topology, snapshot, analysis } = run;
+  const daemons = resolveUnitAliases(snapshot, osDaemonsAmong(topology, run.units));
+  const logs = new Set([
+    ...journalsWithoutPast(analysis.logs, nodeNowMs),
+    ...unwatchedWithErrors(analysis.logs, daemons, nodeNowMs).map((unit) => tallyKeyOf(run, unit)),
+  ]);
+  const readings = [...logs].map((log) => async () => {
+    const serviceUnits = [...units, ...daemons].filter((unit) => tallyKeyOf(run, unit) === log);
     const history = serviceUnits.length > 0 && (await readHistory(query, serviceUnits, nodeNowMs));
     if (history && !run.shell.signal.aborted) run.analyse({ kind: 'journal-history', log, ...history });
   });
