@@ -104,7 +104,7 @@ export const usualWork = (log: FlowLog, onsetMs: number): readonly Work[] => {
  * longest of them. So its drops need more surprise: all of `surprise` from a mean pause of `slowMs` on, and none up to
  * `fastMs`. test/helpers/random-logs.ts measures the false alarms that remain.
  */
-const CHANCE_MARGIN = { surprise: 4, fastMs: 2000, slowMs: 4000 };
+const CHANCE_MARGIN = { surprise: 4.5, fastMs: 2000, slowMs: 4000 };
 
 const chanceMarginOf = ({ usual }: Work): number => {
   const { surprise, fastMs, slowMs } = CHANCE_MARGIN;

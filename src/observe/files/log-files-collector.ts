@@ -411,11 +411,14 @@ const expireServers = ({ clock }: CollectorRun, state: State, runningUnits: stri
   state.serversRead = { running: runningUnits, atMs: clock.monotonic() };
 };
 
-/** Whether any log has had a request or an error within the last `IDLE_MS`. */
-const isBusy = ({ analysis, clock }: CollectorRun, { nowMs }: FoundLogs): boolean =>
+/** Whether any log of a unit has had a request or an error within the last `IDLE_MS`. */
+const isBusy = ({ analysis, clock }: CollectorRun, { files, nowMs }: FoundLogs): boolean =>
   [...analysis.requests.values()].some(
     ({ recent, delayMs }) => clock.now() - (recent.at(-1)?.atMs ?? 0) < IDLE_MS + delayMs,
-  ) || watchedLogsOf(analysis.logs).some((log) => log.isFile && nowMs - lastErrorMs(log) < IDLE_MS);
+  ) ||
+  watchedLogsOf(analysis.logs).some(
+    (log) => nowMs - lastErrorMs(log) < IDLE_MS && files.some(({ path }) => unrotatedPath(path) === log.name),
+  );
 
 export const logFilesCollector = defineCollector({
   name: 'traffic',

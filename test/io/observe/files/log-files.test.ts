@@ -236,6 +236,24 @@ test.each([
   },
 );
 
+test('finds a new error in an active file of no unit, but reads no record of the system and no old file', async () => {
+  const paths = ['/var/log/relay/out.log', '/var/log/dpkg.log', '/var/log/syslog', '/var/log/old.log'];
+  const node = fakeNode(Object.fromEntries(paths.map((path) => [path, linesEverySecond(30, 0, ERROR)])));
+  utimesSync(`${node.root}/var/log/old.log`, new Date(), new Date(Date.now() - 1_000_000));
+  expect(await collectErrors(node)).toMatchObject([{ unit: '/var/log/relay/out.log', isNew: true }]);
+});
+
+test('assigns the error log of CUPS to it, and leaves out its requests and the log of a reactive daemon', async () => {
+  const paths = ['/var/log/cups/error_log', '/var/log/cups/access_log', '/var/log/waagent.log'];
+  const { shell } = fakeNode(Object.fromEntries(paths.map((path) => [path, 'x\n'])));
+  expect(
+    await listLogFiles(shell, { ...OWNERS, daemons: ['cups.service', 'waagent.service'] }),
+  ).toMatchObject({
+    files: [{ path: '/var/log/cups/error_log', unit: 'cups.service' }],
+    unowned: [],
+  });
+});
+
 test('does not mark an error as new if the rotated file also contains it', async () => {
   const node = fakeNode({ '/var/log/iam.log.1': linesEverySecond(150, 30, ERROR) });
   node.append('/var/log/iam.log', linesEverySecond(30, 0, ERROR));
