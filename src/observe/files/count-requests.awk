@@ -279,6 +279,8 @@ function handleRequest() {
 
 # Whether the line has the level of an error or a warning. The request in it is not searched, because a client wrote it.
 function isErrorLine(  start) {
+  # CUPS writes a letter for the level, and then the time of an access log.
+  if (line ~ /^[EW] \[[0-9][0-9]\//) return 1;
   start = substr(line, 1, 100);
   sub(/(GET|POST|PUT|HEAD|DELETE|PATCH|OPTIONS)[^A-Za-z_].*|[ "=]\/.*/, "", start);
   start = tolower(start " " jsonValue("level") " " pairValue("level"));

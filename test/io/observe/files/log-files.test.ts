@@ -243,6 +243,13 @@ test('finds a new error in an active file of no unit, but reads no record of the
   expect(await collectErrors(node)).toMatchObject([{ unit: '/var/log/relay/out.log', isNew: true }]);
 });
 
+test('reads an error of CUPS, although its time looks like that of a request', async () => {
+  const line = 'E [10/Jan/2027:02:37:37 +0000] [Job 14] cannot write to the print archive';
+  const { shell } = fakeNode({ '/var/log/cups/error_log': `${line}\n` });
+  const { entries } = await readFiles(shell, { ...OWNERS, daemons: ['cups.service'] }, READ_OPTIONS);
+  expect(entries).toMatchObject([{ line: { text: line, priority: 3 } }]);
+});
+
 test('assigns the error log of CUPS to it, and leaves out its requests and the log of a reactive daemon', async () => {
   const paths = ['/var/log/cups/error_log', '/var/log/cups/access_log', '/var/log/waagent.log'];
   const { shell } = fakeNode(Object.fromEntries(paths.map((path) => [path, 'x\n'])));
