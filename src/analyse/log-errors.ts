@@ -9,9 +9,10 @@ import type { UnitName } from '../model/topology.ts';
 import { withWatchedAlias } from '../model/unit-state.ts';
 import type { AnalysisContext } from './context.ts';
 import { type Echoes, findEchoes } from './echoes.ts';
-import { countOf } from './episodes.ts';
+import { countOf, SILENCE } from './episodes.ts';
 import { ENDED_MS, errorPatternOf } from './log-history/error-patterns.ts';
 import type { LogHistory } from './log-history/history.ts';
+import { episodesIn } from './log-history/kinds.ts';
 import { newKindsOf } from './log-history/new-kinds.ts';
 import { lineBeforeSilence, mayRepeat, repeatingErrors } from './log-history/repeating-errors.ts';
 import {
@@ -44,6 +45,22 @@ export const journalsWithoutPast = (history: LogHistory, nodeNowMs: number): rea
     .filter((log) => mayRepeat(log, nodeNowMs) || mayHaveLostSuccess(log.series, nodeNowMs))
     .map(({ name }) => name);
 
+/**
+ * Those of the `units` whose journals are not watched, but have had several errors lately. The feed and the summary of
+ * the journal show that without a query.
+ */
+export const unwatchedWithErrors = (
+  { logs }: LogHistory,
+  units: readonly UnitName[],
+  nodeNowMs: number,
+): readonly UnitName[] =>
+  units.filter((unit) => {
+    const log = logs.get(unit);
+    if (log === undefined || log.watchedAs !== undefined) return false;
+    const episodes = [...log.kinds.values()].flatMap((kind) => (kind.isError ? episodesIn([kind]) : []));
+    return countOf(episodes.filter(({ toMs }) => nodeNowMs - toMs < SILENCE.maxMs)) > 2;
+  });
+
 const MAX_ERRORS_PER_UNIT = 8;
 
 /** Every change of a count is evaluated and recorded, so the patterns are limited in number and in frequency. */
@@ -67,9 +84,27 @@ const byOurClock = ({ resumed, ...pattern }: ErrorPattern, skewMs: number): Erro
   ...(resumed && { resumed: { ...resumed, atMs: resumed.atMs - skewMs } }),
 });
 
+/** For `forMs` after its first line, an error is a first sign, which expires unless its return is reported in time. */
+const YOUNG_ERROR = { forMs: 60_000, pauseMs: 5000 };
+
+/** Whether an error that is still young has come back after a pause, and later than `reportedMs`. */
+const hasRecurred = ({ bins }: Series, reportedMs: number): boolean =>
+  bins.some(
+    ({ fromMs }, index) =>
+      fromMs > reportedMs &&
+      fromMs - (bins[index - 1]?.toMs ?? fromMs) >= YOUNG_ERROR.pauseMs &&
+      fromMs - (bins[0]?.fromMs ?? 0) < YOUNG_ERROR.forMs,
+  );
+
 /** Whether a log has an error again after a pause. That is rare by definition, and may be the result of an action. */
 const haveErrorsResumed = (logs: readonly WatchedLog[], { patterns }: LogReports): boolean =>
-  logs.some((log) => lastErrorMs(log) - (patterns?.lastErrorsMs.get(log.name) ?? Infinity) > ENDED_MS);
+  logs.some((log) => {
+    const reportedMs = patterns?.lastErrorsMs.get(log.name) ?? Infinity;
+    return (
+      lastErrorMs(log) - reportedMs > ENDED_MS ||
+      errorSeriesOf(log).some((one) => hasRecurred(one, reportedMs))
+    );
+  });
 
 /**
  * Returns the notable error patterns of all logs, dated by our clock. A recent result is reused, unless it is empty, or
