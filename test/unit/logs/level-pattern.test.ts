@@ -45,6 +45,7 @@ const notations: readonly string[] = [
   ...TRANSLATIONS.map((name) => `2027-01-10 00:00:00 UTC [7] ${name}:  late`),
   ...['E', 'W'].flatMap((letter) => [
     `${letter}0110 00:00:00.1 7 a.go:1] late`,
+    `${letter} [10/Jan/2027:00:00:00 +0000] late`,
     `00:00:00.1 ${letter} | late`,
   ]),
 ];
