@@ -173,7 +173,7 @@ checks: &checks
   rcode: The error that is expected instead of an address, which is REFUSED (the query is denied) or NXDOMAIN (no such name).
   tls: Whether the connection uses TLS.
   onlyDates: If true, only the dates of the certificate are verified, and the handshake is repeated only rarely.
-  starttls: The protocol in which a check with onlyDates asks the server for TLS.
+  starttls: The protocol in which a check with onlyDates asks the server for TLS, which is smtp, imap, pop3, ftp or postgresql.
   service: The service name in the gRPC health request.
   send: The lines of text to send.
   interval: The time between two runs, at least 1s. The default is 10s.

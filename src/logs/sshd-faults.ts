@@ -36,6 +36,6 @@ const HARMLESS = [
 /** Whether a line of sshd reports a failure that neither a client nor the network has caused. */
 export const isFaultOfSshd = (text: string): boolean => {
   // A quoted path may have any word in it.
-  const words = text.replaceAll(/"\/[^"]{0,1000}"/gu, '""');
-  return FAILURE.test(words) && !HARMLESS.some((pattern) => pattern.test(words));
+  const withoutPaths = text.replaceAll(/"\/[^"]{0,1000}"/gu, '""');
+  return FAILURE.test(withoutPaths) && !HARMLESS.some((pattern) => pattern.test(withoutPaths));
 };
