@@ -4,7 +4,7 @@
 # Source: ordinary operations
 # Cluster: wrappers
 # Kind: incident
-# Opens: after
+# Opens: before
 # Shows: file
 # Right: The replay on the standby waits for a query; end that query.
 # Cause: postgresql*
@@ -23,6 +23,9 @@ stage() {
   host "cd /; setsid -f runuser -u postgres -- psql -p 5433 -Xc 'select pg_sleep(3600), count(*) from prices' >/dev/null 2>&1"
   await "pgrep -f '[p]ostgres: 17/reports: .* SELECT'"
   sql 5432 'truncate prices'
+  # With the default settings, PostgreSQL would end the wait within 30 s, so only a longer one is a fault.
+  await "cd /; runuser -u postgres -- psql -p 5433 -XAtc \"select 1 from pg_stat_activity
+    where wait_event = 'PgSleep' and now() - query_start > '30 s'\" | grep -q 1"
 }
 repair() { sql 5433 "select pg_cancel_backend(pid) from pg_stat_activity where wait_event = 'PgSleep'"; }
 # An order is placed, and a report should have it.
