@@ -183,7 +183,11 @@ export const analyseLogErrors = (
       }),
     );
   const newLines = withoutEchoes(currentNewKinds(history, logReports, atMs + skewMs)).map((line) =>
-    withWatchedAlias(snapshot, { ...line, atMs: line.atMs - skewMs }),
+    withWatchedAlias(snapshot, {
+      ...line,
+      atMs: line.atMs - skewMs,
+      ...(line.unansweredMs !== undefined && { unansweredMs: line.unansweredMs - skewMs }),
+    }),
   );
   const { summarisedUntilMs, lastCommandMs } = history;
   return {

@@ -75,6 +75,8 @@ const newLineSchema = logLineSchema.pick({ unit: true, priority: true, file: tru
   count: z.number(),
   /** The line is still logged again and again. */
   isRepeating: z.boolean().optional(),
+  /** Set for an error after which the log shows no more work: when it was last logged, by our clock. */
+  unansweredMs: z.number().optional(),
 });
 /** A kind of line that a unit has not logged before. */
 export type NewLine = Shape<typeof newLineSchema>;

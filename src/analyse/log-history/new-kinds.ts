@@ -17,6 +17,7 @@ import { type Bin, SILENCE } from '../episodes.ts';
 import { LOGIN_UNITS, type Log, type LogHistory, SUDO_LINE } from './history.ts';
 import { episodesIn, isRoutine, type Kind } from './kinds.ts';
 import { isDuringStart, STARTUP_MS } from './runs.ts';
+import { type DatedKind, unansweredMsOf } from './unanswered-errors.ts';
 
 /** A line is new only if its log is known for at least this long before it, ms. */
 const MIN_PAST_MS = 15_000;
@@ -34,7 +35,12 @@ const isFailure = (line: LogLine): boolean => reportsFailure(line) || severityOf
 /** One kind in all logs of a unit and of the other instances of its template. */
 type SourceKind = { readonly kinds: Group<Kind>; readonly episodes: readonly Bin[] };
 
-type Candidate = { readonly line: LogLine; readonly count: number; readonly isRepeating: boolean };
+type Candidate = {
+  readonly line: LogLine;
+  readonly count: number;
+  readonly isRepeating: boolean;
+  readonly unansweredMs?: number | undefined;
+};
 
 const byTime = (one: Candidate, other: Candidate): number => one.line.atMs - other.line.atMs;
 
@@ -89,6 +95,8 @@ const candidateOf = (sourceKind: SourceKind, siblings: readonly SourceKind[], no
   return line && { line, count, isRepeating };
 };
 
+const dated = ({ kinds: [kind], episodes }: SourceKind): DatedKind => ({ kind, episodes });
+
 /** Requests are counted elsewhere. */
 const isListable = ({ words, quote: { text } }: Kind): boolean =>
   words.length > 0 && !ACCESS_STATUS.test(text) && !SUDO_LINE.test(text);
@@ -107,6 +115,7 @@ const newKindsIn = (history: LogHistory, logs: Group<Log>, nowMs: number): reado
   };
   const isAnnouncement = ({ line, isRepeating }: Candidate): boolean =>
     !isRepeating && !isFailure(line) && logs.some(({ runEvents }) => isDuringStart(runEvents, line.atMs));
+  const datedSiblings = siblings.map(dated);
   return siblings
     .flatMap((sourceKind) => {
       const candidate = candidateOf(sourceKind, siblings, nowMs);
@@ -117,7 +126,9 @@ const newKindsIn = (history: LogHistory, logs: Group<Log>, nowMs: number): reado
         sourceKind.kinds.every((kind) => isKnownBefore(kind, candidate.line)) &&
         !isAnnouncement(candidate) &&
         !isInRoutineFamily(sourceKind, siblings);
-      return isNew ? candidate : [];
+      return isNew
+        ? { ...candidate, unansweredMs: unansweredMsOf(dated(sourceKind), datedSiblings, nowMs) }
+        : [];
     })
     .toSorted(byTime);
 };
@@ -146,13 +157,14 @@ const roundedCount = (count: number): number => {
   return Math.floor(count / step) * step;
 };
 
-const newLineOf = ({ line, count, isRepeating }: Candidate): NewLine => ({
+const newLineOf = ({ line, count, isRepeating, unansweredMs }: Candidate): NewLine => ({
   unit: line.unit,
   atMs: line.atMs,
   text: messageOf(redactLogLine(line).text),
   priority: reportsFailure(line) ? Math.min(ERROR, severityOf(line)) : severityOf(line),
   count: roundedCount(count),
   ...(isRepeating && { isRepeating }),
+  ...(unansweredMs !== undefined && { unansweredMs }),
   ...(line.file !== undefined && { file: line.file }),
 });
 

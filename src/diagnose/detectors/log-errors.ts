@@ -30,6 +30,8 @@ import {
 } from '../signals/log-errors.ts';
 import { isOfPresentRun, lostLinesText } from '../signals/lost-success.ts';
 import { failingRequests } from '../signals/requests.ts';
+import { lastStarts } from '../signals/starts.ts';
+import { isKnownOnlyByLog, unansweredErrors } from '../signals/unanswered-errors.ts';
 import { readLogAdvice } from '../steps/proposal.ts';
 import type { Detection, Detector } from './detector.ts';
 
@@ -175,13 +177,40 @@ const describeSshdFaults = (cluster: ClusterHealth): readonly Detection[] => {
   ];
 };
 
+/** Describes the new errors that are too rare to repeat, and that no work has followed. `reported` have a finding. */
+const describeUnanswered = (
+  reported: ReadonlyMap<string, unknown>,
+  cluster: ClusterHealth,
+): readonly Detection[] => {
+  const errors = unansweredErrors(cluster).filter(({ instance }) => !reported.has(instance.service));
+  // Beside a fault, such an error is a clue, and no further problem.
+  if (errors.length === 0 || hasOtherFault(cluster)) return [];
+  return groupsOf(errors, ({ instance }) => instance.service).map((group): Detection => {
+    const [{ instance, text }] = group;
+    const instances = group.map((error) => error.instance);
+    const sinceMs = Math.min(...group.map(({ atMs }) => atMs));
+    return {
+      subjects: instances.map(instanceSubject),
+      services: [instance.service],
+      subjectLabel: instance.service,
+      summary: ({ place }) =>
+        `${serviceTitle(cluster.topology, instance.service)} has logged a new error on ${place}, and no work since.`,
+      detail: text,
+      advice: readLogAdvice(instances),
+      sinceMs,
+      predatesConsole: sinceMs <= cluster.facts.startedAtMs,
+      changeInterval: { fromMs: sinceMs, toMs: sinceMs },
+    };
+  });
+};
+
 /** Reports one finding for each service whose healthy instances log new errors, the most likely cause first. */
 export const logErrors: Detector = {
   kind: LOG_ERRORS,
   isLogErrors: true,
   title: 'New errors in a log',
   condition:
-    'A service passes its checks, but keeps logging an error that it did not log before. That is an alarm if its usual lines of success stop or become rare with it, and is not reported while they go on. An error that it has logged since its start counts, too, if it has no health check, or if the error names another member. In the first half hour after a boot, every such error counts.',
+    'A service passes its checks, but keeps logging an error that it did not log before. That is an alarm if its usual lines of success stop or become rare with it, and is not reported while they go on. An error that it has logged since its start counts, too, if it has no health check, or if the error names another member. In the first half hour after a boot, every such error counts. Without a health check, a single new error counts until the log shows more work.',
   role: 'anomaly',
   isTransient: true,
   detect: (cluster) => {
@@ -193,7 +222,7 @@ export const logErrors: Detector = {
         ? describeLostWork(service, costlyErrors, cluster)
         : describeErrors(service, serviceErrors, byService.size - 1, cluster);
     });
-    return [...ofServices, ...describeSshdFaults(cluster)];
+    return [...ofServices, ...describeSshdFaults(cluster), ...describeUnanswered(byService, cluster)];
   },
 };
 
@@ -235,11 +264,21 @@ const HANGS_OR_IDLES = 'It may hang, or have no more work.';
 const locationOf = ({ service, node }: InstanceState, { topology }: ClusterHealth): string =>
   `${serviceTitle(topology, service)} on ${node}`;
 
+/** A restarted program has this long to take up its work again, ms. */
+const RESUME_MS = 30_000;
+
+/** Whether an instance whose new run has logged nothing should be working by now, and nothing else shows that it is. */
+const hasNotResumed = (instance: InstanceState, cluster: ClusterHealth): boolean =>
+  cluster.atMs - (lastStarts(cluster).get(instance.service) ?? Infinity) >= RESUME_MS &&
+  isKnownOnlyByLog(instance, cluster);
+
 /** The healthy instances that log nothing at all, after a steady flow. */
 const silentInstances = (cluster: ClusterHealth) =>
   withInstances(cluster, cluster.facts.logErrors, ({ silences }) => silences)
     .filter(
-      ({ instance, invocation }) => instance.verdict === 'ok' && invocation === instance.unit?.invocation,
+      ({ instance, invocation }) =>
+        instance.verdict === 'ok' &&
+        (invocation === instance.unit?.invocation || hasNotResumed(instance, cluster)),
     )
     .filter(({ instance }) => !isSystemOrJob(serviceByName(cluster.topology, instance.service)));
 

@@ -100,3 +100,20 @@ test('a new error of sshd is an anomaly only while it keeps ending connections',
   expect(evaluateWith({ newLines: [{ ...line, isRepeating: false }] }).findings).toEqual([]);
   expect(evaluateWith({ newLines: [{ ...line, priority: 3 }] }).findings).toEqual([]);
 });
+
+const LONE_ERROR = { unit: 'worker.service', priority: 3, text: 'folder marker missing', count: 1 };
+const loneError = (atMs: number) => ({ newLines: [{ ...LONE_ERROR, atMs, unansweredMs: atMs }] });
+
+test('a single new error that no work has followed is an anomaly of a service without a health check', () => {
+  const { headline, findings } = evaluateWith(loneError(START_MS + 60_000), ['node02']);
+  expect(headline).toMatchObject({
+    verdict: 'ok',
+    sentence: 'worker has logged a new error on node02, and no work since.',
+  });
+  expect(findings[0]).toMatchObject({ role: 'anomaly', detail: 'folder marker missing' });
+});
+
+test('such an error no longer counts after a command that may have repaired it', () => {
+  const result = { ...loneError(START_MS + 60_000), lastCommandMs: START_MS + 61_000 };
+  expect(evaluateWith(result).findings).toEqual([]);
+});

@@ -226,3 +226,24 @@ it('goes on counting the lines of a file after an excerpt with a line from the f
     'Worker suspended',
   ]);
 });
+
+const MARKER_MISSING = 'Error on folder contracts: folder marker missing';
+const SCAN = 'Scanned the folder contracts';
+
+it.each([
+  ['nothing follows it', [line(30, SCAN), line(2, MARKER_MISSING)], true],
+  [
+    'only a new line follows it',
+    [line(30, SCAN), line(2, MARKER_MISSING), line(1, 'Entering state B')],
+    true,
+  ],
+  ['a usual line follows it', [line(30, SCAN), line(2, MARKER_MISSING), line(1, SCAN)], false],
+  ['a success follows it', [line(30, SCAN), line(2, MARKER_MISSING), line(1, 'Sync is done')], false],
+  ['it has only just been logged', [line(30, SCAN), line(0.1, MARKER_MISSING)], false],
+  ['it is long ago', [line(30, SCAN), line(11, MARKER_MISSING)], false],
+  ['it has come before', [line(30, SCAN), line(20, MARKER_MISSING), line(2, MARKER_MISSING)], false],
+  ['it blames a peer', [line(30, SCAN), line(2, 'Error: connection refused')], false],
+])('says whether an error is unanswered if %s', (_, lines, isUnanswered) => {
+  const { newLines = [] } = logErrorsAfter(summary([]), feed(lines)) ?? {};
+  expect(newLines.some(({ unansweredMs }) => unansweredMs !== undefined)).toBe(isUnanswered);
+});
