@@ -3,7 +3,7 @@
 import type { NodeName } from './inventory.ts';
 import type { LogLine } from './observation.ts';
 
-/** How the last run of a job has ended. `killed` and an exit code do not count as failures for systemd, or no longer. */
+/** How the last run of a job has ended. An exit code is that of a failure which `reset-failed` has cleared. */
 export type LastRun = 'ok' | 'failed' | 'running' | 'killed' | `exit ${number}`;
 
 /** One sanitised unit. Values that systemd does not report are undefined. Times are epoch ms by the node's clock. */

@@ -1,6 +1,7 @@
 /** Interprets systemd's state strings. Other files use these phases and predicates instead of comparing strings. */
 
 import { CONTAINER_TYPE } from './containers.ts';
+import { wasExitAccepted } from './exit-status.ts';
 import { displayedMemory } from './memory-limit.ts';
 import type {
   JobEnd,
@@ -398,7 +399,7 @@ const hasRun = (unit: UnitFacts): boolean =>
   unit.activeEnterMs === undefined &&
   unit.result === 'success' &&
   unit.execMainCode === CLD_EXITED &&
-  unit.exitCode === 0;
+  wasExitAccepted(unit);
 
 /**
  * The unit is inactive although its last start succeeded: it has done its work, or an unmet `Condition…=` says that

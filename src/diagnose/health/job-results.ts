@@ -4,6 +4,7 @@
  */
 
 import type { ClusterFacts, InstanceState } from '../../model/cluster.ts';
+import { wasExitAccepted } from '../../model/exit-status.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { JobFacts, JobRun } from '../../model/job-schema.ts';
 import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
@@ -23,12 +24,11 @@ import { type Assessor, plainVerdict } from './evaluation-input.ts';
 
 /** The unit's latest run in this boot, with its time on the node's monotonic clock. */
 const runOfUnit = (unit: UnitFacts): Omit<JobRun, 'atMs'> | undefined => {
-  const { inactiveExitMs, inactiveEnterMs: monotonicMs, execMainCode, exitCode = 0 } = unit;
+  const { inactiveExitMs, inactiveEnterMs: monotonicMs, execMainCode } = unit;
   if (isActivating(unit) || hasProcesses(unit)) return { outcome: 'running', monotonicMs: inactiveExitMs };
   if (hasFailed(unit)) return { outcome: 'failed', end: unitEndOf(unit), monotonicMs };
-  // `reset-failed` resets the result, but not the exit code.
   const hasEndedWell =
-    isInactive(unit) && hasSucceeded(unit) && execMainCode === CLD_EXITED && exitCode === 0;
+    isInactive(unit) && hasSucceeded(unit) && execMainCode === CLD_EXITED && wasExitAccepted(unit);
   return hasEndedWell ? { outcome: 'ok', monotonicMs } : undefined;
 };
 

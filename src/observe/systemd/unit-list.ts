@@ -1,5 +1,6 @@
 /** Collects the list of all units and timers of a node, with their CPU and memory usage. No rights are needed. */
 
+import { wasExitAccepted } from '../../model/exit-status.ts';
 import { sanitiseLine, sanitiseMessage } from '../../model/text/sanitise.ts';
 import { isUnitName } from '../../model/topology/unit-name.ts';
 import type { LastRun, ListedUnit, UnitList } from '../../model/unit-list.ts';
@@ -42,6 +43,7 @@ const dateMs = (value = ''): number | undefined => {
 const PROPERTIES = {
   changedAtMs: ['StateChangeTimestamp', dateMs],
   changedAfterBootMs: ['StateChangeTimestampMonotonic', microsecondsAsMs],
+  inactiveEnterMs: ['InactiveEnterTimestampMonotonic', microsecondsAsMs],
   bytes: ['MemoryCurrent', positive],
   cpuMs: ['CPUUsageNSec', nanosecondsAsMs],
   triggeredAtMs: ['LastTriggerUSec', dateMs],
@@ -88,10 +90,12 @@ const lastRunOf = (job?: ListedUnit, fields?: Fields<typeof PROPERTIES>): LastRu
   if (job === undefined) return undefined;
   if (hasFailed(job)) return 'failed';
   if (isActivating(job) || hasProcesses(job)) return 'running';
-  const { execMainCode, exitCode = 0 } = fields ?? {};
+  const { execMainCode, exitCode = 0, changedAfterBootMs: stateChangeMs, inactiveEnterMs } = fields ?? {};
   if (execMainCode === undefined) return undefined;
   if (execMainCode !== CLD_EXITED) return 'killed';
-  return exitCode === 0 ? 'ok' : `exit ${exitCode}`;
+  return isRunning(job) || wasExitAccepted({ exitCode, stateChangeMs, inactiveEnterMs })
+    ? 'ok'
+    : `exit ${exitCode}`;
 };
 
 const parseUnits = (list: Lines, details: Lines): readonly ListedUnit[] => {

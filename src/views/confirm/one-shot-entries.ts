@@ -8,13 +8,22 @@ import { resultText } from '../../diagnose/reasons/unit-end.ts';
 import type { Plan } from '../../model/action.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import type { Cluster } from '../../model/cluster.ts';
+import { wasExitAccepted } from '../../model/exit-status.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { instancesOn } from '../../model/lookup.ts';
 import type { UnitChange } from '../../model/planned-change.ts';
 import { formatAge } from '../../model/text/durations.ts';
 import { sentenceList } from '../../model/text/phrases.ts';
 import { isSystemOrJob, serviceByName } from '../../model/topology/graph.ts';
-import { elapsedOnNode, isActivating, isFailing, isUp, skippedBy, unitIn } from '../../model/unit-state.ts';
+import {
+  elapsedOnNode,
+  isActivating,
+  isFailing,
+  isInactive,
+  isUp,
+  skippedBy,
+  unitIn,
+} from '../../model/unit-state.ts';
 import { roleText } from '../../state/roles.ts';
 import { type Detail, type Entry, labelledEntries, optionalEntry } from './entry.ts';
 
@@ -31,8 +40,7 @@ const lastResultText = ({ facts, atMs }: Cluster, { node, unit: name }: UnitChan
   const age = agoMs === undefined ? '' : `, ${formatAge(agoMs)} ago`;
   if (isFailing(unit))
     return `${joinWithCommas('failed', resultText(unit))}${age}; it may have done a part of its work`;
-  // `reset-failed` clears the result, but not the exit code.
-  return `${unit.exitCode ? `exit ${unit.exitCode}` : 'succeeded'}${age}`;
+  return `${unit.exitCode && isInactive(unit) && !wasExitAccepted(unit) ? `exit ${unit.exitCode}` : 'succeeded'}${age}`;
 };
 
 /** Lists the running services of a node, those with a role first: "postgresql (primary) and nginx". */

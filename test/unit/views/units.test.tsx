@@ -158,11 +158,16 @@ it('the unit list includes installed units that are not loaded, but omits templa
   ]);
 });
 
+const exitedWith24 = (stateChangeUs: number): string =>
+  `ExecMainCode=1\nExecMainStatus=24\nInactiveEnterTimestampMonotonic=5000000\nStateChangeTimestampMonotonic=${stateChangeUs}`;
+
 it.each([
   ['ExecMainCode=1\nExecMainStatus=0', 'inactive dead', /● cal\.timer +ok, next 5 s/u],
   ['ExecMainCode=1\nExecMainStatus=3', 'failed failed', /◐ cal\.timer +last run failed/u],
-  // `reset-failed` leaves the exit code.
-  ['ExecMainCode=1\nExecMainStatus=3', 'inactive dead', /◐ cal\.timer +last: exit 3/u],
+  // The unit has `SuccessExitStatus=24`.
+  [exitedWith24(5_000_000), 'inactive dead', /● cal\.timer +ok, next 5 s/u],
+  // `reset-failed` leaves the exit code, and changes the state once more.
+  [exitedWith24(9_000_000), 'inactive dead', /◐ cal\.timer +last: exit 24/u],
   ['ExecMainCode=0\nExecMainStatus=0', 'activating start', /cal\.timer +running now/u],
   ['ExecMainCode=0\nExecMainStatus=0', 'inactive dead', /cal\.timer +next in 5 s/u],
 ])('a timer shows the last run of its job, which has %j and is %s', async (properties, state, expected) => {
