@@ -1,7 +1,7 @@
 /**
  * Counts the crashes of a unit that comes up, crashes, and is started again by systemd. Between two crashes such a unit
  * looks healthy, so one snapshot does not show it. A series without `firstMs` began before the first snapshot, and is
- * known only from systemd's `NRestarts`. Pure.
+ * known only from systemd's `NRestarts`. A run that ends cleanly is no crash: see `clean-exits.ts`. Pure.
  *
  * Of a unit's times, `activeExitMs` is when it last ceased to run, and so dates a crash. `inactiveExitMs` is when its
  * last start began, and `restartMs` is the delay before an automatic restart (`RestartSec=`).
@@ -19,6 +19,7 @@ import {
   isUp,
   unitEndOf,
 } from '../model/unit-state.ts';
+import { hasExitedCleanly, type LoggedEnd, loggedEnds } from './clean-exits.ts';
 
 /** A unit whose crashes are less than this far apart does no work in between, ms. */
 const CRASH_LOOP_MS = 15_000;
@@ -75,30 +76,33 @@ const seriesAtFirstSnapshot = (unit: UnitFacts, nowMs: number): CrashSeries | un
     : { restarts, count: restarts, lastMs };
 };
 
+/** Adds a crash at `lastMs` to the series, or begins a new one. */
+const withCrash = (
+  series: CrashSeries | undefined,
+  lastMs: number,
+  run: Pick<CrashSeries, 'restarts' | 'end'>,
+): CrashSeries =>
+  series === undefined || lastMs - series.lastMs > RELAPSE_WINDOW_MS
+    ? { ...run, count: 1, firstMs: lastMs, lastMs }
+    : { ...run, count: series.count + 1, firstMs: series.firstMs, lastMs, gapMs: lastMs - series.lastMs };
+
 /** Adds any crash since the unit's previous state to its series. A manual restart ends the series. */
-const continuedSeries = (unit: UnitFacts, previous: UnitFacts): CrashSeries | undefined => {
+const continuedSeries = (unit: UnitFacts, previous: UnitFacts, isClean: boolean): CrashSeries | undefined => {
   const { crashes: series } = previous;
   const { restarts = 0, activeExitMs } = unit;
   const previousRestarts = series?.restarts ?? previous.restarts ?? 0;
   const isNewRun = unit.invocation !== previous.invocation;
   // systemd counts its own restarts only. systemd 252 keeps the count after a manual restart, 257 resets it.
   if (isNewRun && restarts <= previousRestarts) return undefined;
+  const countedRestarts = isNewRun ? restarts : previousRestarts;
+  if (isClean) return series && { ...series, restarts: countedRestarts };
   const isCrash = (isNewRun || isInRestartDelay(unit)) && activeExitMs !== undefined;
   // systemd resets the result as the next start begins, while the unit may still be reported as waiting for it.
   const isResultReset = hasSucceeded(unit) && activeExitMs === series?.lastMs;
   const end = isInRestartDelay(unit) && !isResultReset ? unitEndOf(unit) : series?.end;
-  const countedRestarts = isNewRun ? restarts : previousRestarts;
   if (!isCrash || activeExitMs === series?.lastMs)
     return series && { ...series, restarts: countedRestarts, end };
-  const startsNewSeries = series === undefined || activeExitMs - series.lastMs > RELAPSE_WINDOW_MS;
-  return {
-    restarts: countedRestarts,
-    count: startsNewSeries ? 1 : series.count + 1,
-    firstMs: startsNewSeries ? activeExitMs : series.firstMs,
-    lastMs: activeExitMs,
-    gapMs: startsNewSeries ? undefined : activeExitMs - series.lastMs,
-    end,
-  };
+  return withCrash(series, activeExitMs, { restarts: countedRestarts, end });
 };
 
 /**
@@ -114,8 +118,14 @@ export const withCrashes = (
   // A oneshot is active only once it has succeeded, however many tries that took.
   const hasEnded = unit.type === 'oneshot' || isIdle(unit) || (hasFailed(unit) && !awaitsAutoRestart(unit));
   if (hasEnded) return unit;
+  const isClean = hasExitedCleanly(unit, previous, nowMs);
   const series =
-    previous === undefined ? seriesAtFirstSnapshot(unit, nowMs) : continuedSeries(unit, previous);
+    previous === undefined ? seriesAtFirstSnapshot(unit, nowMs) : continuedSeries(unit, previous, isClean);
+  if (isClean) {
+    // No single run may last long enough to end a series, so all the time since the last crash counts.
+    const crashes = previous && series && afterUptime(unit, nowMs - series.lastMs, series);
+    return { ...unit, exitsCleanly: true, ...(crashes && { crashes }) };
+  }
   const crashes = series && afterUptime(unit, isUp(unit) ? nowMs - (unit.activeEnterMs ?? 0) : 0, series);
   return crashes === undefined ? unit : { ...unit, crashes };
 };
@@ -140,19 +150,54 @@ export const linesSinceFreshStart = (lines: readonly LogLine[]): readonly LogLin
   return endIndex < 0 ? [] : sinceStop.slice(endIndex);
 };
 
+/** The journal may date the end of a run this much before `activeExitMs`, because of rounding, ms. */
+const LOG_SLACK_MS = 100;
+
+/** The series of those ends that were not clean; undefined if there are none. */
+const seriesOfEnds = (ends: readonly LoggedEnd[], { restarts, end }: CrashSeries): CrashSeries | undefined =>
+  ends
+    .filter(({ isClean }) => !isClean)
+    .reduce<CrashSeries | undefined>(
+      (series, { endMs }) => withCrash(series, endMs, { restarts, end }),
+      undefined,
+    );
+
+/** Corrects the unit if the log shows that its last run has ended otherwise than was assumed. */
+const withLoggedEnds = (unit: UnitFacts, lines: readonly LogLine[], nowMs: number): UnitFacts => {
+  const { crashes, exitsCleanly, ...plainUnit } = unit;
+  const { activeExitMs = Infinity, restarts = 0 } = unit;
+  const ends = loggedEnds(unit, linesSinceFreshStart(lines));
+  // The log may be behind the unit's state, or ahead of it.
+  const lastEnd = ends.find(({ endMs }) => endMs >= activeExitMs - LOG_SLACK_MS);
+  if (lastEnd === undefined) return unit;
+  if (exitsCleanly && !lastEnd.isClean)
+    return { ...plainUnit, crashes: withCrash(crashes, activeExitMs, { restarts }) };
+  const isMiscounted = crashes?.lastMs === activeExitMs && lastEnd.isClean && ends.at(-1)?.isClean;
+  if (!isMiscounted || !hasSucceeded(unit)) return unit;
+  const series = seriesOfEnds(ends, crashes);
+  const realCrashes = series && afterUptime(unit, nowMs - series.lastMs, series);
+  return { ...plainUnit, exitsCleanly: true, ...(realCrashes && { crashes: realCrashes }) };
+};
+
 /**
- * Removes each series that is known only from `NRestarts` if the log shows that the last run was stopped on request,
- * because systemd 252 keeps the count then. Returns undefined if nothing changes.
+ * Corrects the series of crashes with the units' logs, which show how each run has ended. A series that is known only
+ * from `NRestarts` is removed if the last run was stopped on request, because systemd 252 keeps the count then. Returns
+ * undefined if nothing changes.
  */
-export const withoutStoppedSeries = (
+export const withLoggedRuns = (
   snapshot: NodeUnits | undefined,
   logs: ReadonlyMap<string, readonly LogLine[]> | undefined,
 ): NodeUnits | undefined => {
-  const isStopped = ({ unit, crashes }: UnitFacts): boolean =>
-    crashes !== undefined &&
-    crashes.firstMs === undefined &&
-    logs?.get(unit)?.findLast(isRestartMessage)?.text.startsWith('Stopping ') === true;
-  if (!snapshot?.units.some(isStopped)) return undefined;
-  const withoutSeries = ({ crashes: _, ...unit }: UnitFacts): UnitFacts => unit;
-  return { ...snapshot, units: snapshot.units.map((unit) => (isStopped(unit) ? withoutSeries(unit) : unit)) };
+  if (!snapshot?.units.some((unit) => unit.crashes ?? unit.exitsCleanly)) return undefined;
+  const units = snapshot.units.map((unit) => {
+    const lines = logs?.get(unit.unit);
+    if (lines === undefined || !(unit.crashes ?? unit.exitsCleanly)) return unit;
+    const { crashes, ...withoutSeries } = unit;
+    const isStopped =
+      crashes !== undefined &&
+      crashes.firstMs === undefined &&
+      lines.findLast(isRestartMessage)?.text.startsWith('Stopping ') === true;
+    return isStopped ? withoutSeries : withLoggedEnds(unit, lines, snapshot.monotonicMs ?? 0);
+  });
+  return units.some((unit, index) => unit !== snapshot.units[index]) ? { ...snapshot, units } : undefined;
 };

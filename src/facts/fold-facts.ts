@@ -20,7 +20,7 @@ import type {
 import type { ProcessStats } from '../model/process-stats.ts';
 import { reuseIfEqual } from '../model/structural-sharing.ts';
 import { withChangedFiles } from './changed-files.ts';
-import { withoutStoppedSeries } from './crash-series.ts';
+import { withLoggedRuns } from './crash-series.ts';
 import { interpretResponse, isWrongResponse } from './health-response.ts';
 import { withReading } from './host-samples.ts';
 import { afterClockSetBack } from './node-clock.ts';
@@ -369,11 +369,8 @@ const addNodeObservation = (draft: Draft, observation: NodeObservation): void =>
 /** Corrects the node's units with what its log and its processes show, whichever of them was observed first. */
 const reconcileUnits = (draft: Draft, { kind, node }: NodeObservation): void => {
   if (kind === 'units' || kind === 'log') {
-    const withoutFalseCrashes = withoutStoppedSeries(
-      draft.facts.units.get(node),
-      draft.facts.pushed.get(node)?.logs,
-    );
-    if (withoutFalseCrashes !== undefined) setFact(draft, 'units', node, withoutFalseCrashes);
+    const correctedUnits = withLoggedRuns(draft.facts.units.get(node), draft.facts.pushed.get(node)?.logs);
+    if (correctedUnits !== undefined) setFact(draft, 'units', node, correctedUnits);
   }
   const withSuspendedUnits = withSuspended(draft.facts.units.get(node), draft.facts.processStats.get(node));
   if (withSuspendedUnits !== undefined) setFact(draft, 'units', node, withSuspendedUnits);

@@ -189,6 +189,8 @@ const unitSchema = z.object({
   counters: z.object({ cpuMs: optionalNumber, memory: optionalNumber }).optional(),
   /** Not from systemd, but counted from one snapshot to the next; absent once the unit has been up for a while. */
   crashes: crashSeriesSchema.optional(),
+  /** The last run has worked and ended with success, and systemd restarts the unit by its `Restart=` policy. */
+  exitsCleanly: z.literal(true).optional(),
   /** How the last run of a triggered oneshot failed, while the next one is under way: systemd has forgotten it then. */
   failedRun: unitEndSchema.optional(),
 });

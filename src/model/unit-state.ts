@@ -18,7 +18,7 @@ import type { UnitName } from './topology.ts';
 /**
  * The phase of a unit's life cycle.
  * - `reloading`: it runs, and reads its configuration again.
- * - `between-tries`: it has failed, and systemd waits before its next attempt to start it.
+ * - `between-tries`: it has failed or exited, and systemd waits before it starts the unit again.
  * - `unknown`: systemd could not be asked, or reports a state that is newer than this program.
  */
 export type UnitPhase =
@@ -329,7 +329,7 @@ export const isCrashing = ({ active, crashes }: UnitFacts): boolean =>
 
 /** The unit starts once more, after it has failed repeatedly. */
 export const isRetrying = (unit: UnitFacts): boolean =>
-  unit.active === 'activating' && !isInRestartDelay(unit) && isInRestartLoop(unit);
+  unit.active === 'activating' && !isInRestartDelay(unit) && isInRestartLoop(unit) && !unit.exitsCleanly;
 
 /** systemd is running the unit's command again by itself, because the previous attempt has failed. */
 export const isInAutomaticAttempt = (unit: UnitFacts | undefined): unit is UnitFacts =>
@@ -346,7 +346,7 @@ export const isRetryWaitingForUnits = (unit: UnitFacts): boolean =>
 export const isFailing = (unit: UnitFacts): boolean =>
   unit.active === 'failed' ||
   isCrashing(unit) ||
-  isInRestartDelay(unit) ||
+  (isInRestartDelay(unit) && !unit.exitsCleanly) ||
   isRetrying(unit) ||
   isRetryWaitingForUnits(unit);
 

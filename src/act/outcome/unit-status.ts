@@ -48,7 +48,7 @@ export const runState = (
   unit: UnitFacts,
 ): 'up' | 'done' | 'failed' | 'stopped' | 'changing' => {
   if (isUp(unit)) return 'up';
-  if (hasFailed(unit) || isInRestartDelay(unit)) return 'failed';
+  if (hasFailed(unit) || (isInRestartDelay(unit) && !unit.exitsCleanly)) return 'failed';
   if (!isInactive(unit)) return 'changing';
   const exitsWhenDone = stepByName(topology, unit.unit)?.remainAfterExit === false;
   return (exitsWhenDone && hasSucceeded(unit)) || isStartDone(unit) ? 'done' : 'stopped';

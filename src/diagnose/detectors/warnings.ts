@@ -98,7 +98,7 @@ const unitProblemText = (
   cluster: ClusterHealth,
 ): string | undefined => {
   if (isUp(unit)) return loadFault(unit)?.textWhileRunning;
-  if (isActivating(unit) && isInRestartLoop(unit))
+  if (isActivating(unit) && isInRestartLoop(unit) && !unit.exitsCleanly)
     return 'answers, but its unit has failed to start several times';
   return isDownForGood(unit) && isAfterStop(lastPassMs(instance, cluster), instance, unit, cluster)
     ? `answers, but its unit ${hasFailed(unit) ? 'has failed' : 'is stopped'}: another process holds its port`

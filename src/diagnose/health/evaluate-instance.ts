@@ -60,7 +60,7 @@ import { outdatedResponseAgeMs } from './outdated-responses.ts';
 import { assessPeers, assessProcess, evaluateProcess } from './process-stats.ts';
 import { evaluateIfStarting, healthyRunStartMs, verdictBeforeFirstSnapshot } from './startup-grace.ts';
 import { assessBootStep } from './step-faults.ts';
-import { evaluateUnit, stoppingReason, unitContradictionOf } from './unit-verdict.ts';
+import { evaluateUnit, isBetweenRuns, stoppingReason, unitContradictionOf } from './unit-verdict.ts';
 import { withCondition } from './with-condition.ts';
 
 /** Marks a check as unanswered because its unit is down. */
@@ -148,7 +148,11 @@ const evaluateWithoutChecks = (input: InstanceInput, unit: UnitFacts | undefined
   const unitVerdict = unitVerdictOf(input, unit);
   if (unitVerdict !== undefined) return unitVerdict;
   const isExpectedState =
-    isUp(unit) || awaitsActivation(unit) || isTriggeredOneshot(unit) || input.service.job;
+    isUp(unit) ||
+    isBetweenRuns(unit, input.snapshot) ||
+    awaitsActivation(unit) ||
+    isTriggeredOneshot(unit) ||
+    input.service.job;
   if (!isExpectedState) return plainVerdict('unknown', note(unit.active, { label: unit.active }));
   return plainVerdict('ok', input.service.job && isIdle(unit) ? undefined : unitContradictionOf(unit));
 };

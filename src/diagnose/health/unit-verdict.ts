@@ -15,6 +15,7 @@ import type { Reason, ReasonOf, StartProgress, WaitingReason } from '../../model
 import type { Service, UnitName } from '../../model/topology.ts';
 import {
   awaitsActivation,
+  awaitsAutoRestart,
   elapsedOnNode,
   failedOnRequest,
   hasFailed,
@@ -244,6 +245,16 @@ const evaluateAwaiting = ({ unit }: UnitFacts, { units }: NodeUnits): InstanceVe
     ? plainVerdict('down', { kind: 'stopped', how: 'stopped' })
     : undefined;
 
+/** A routine stop or start that takes longer is evaluated like any other, ms. */
+const ROUTINE_TRANSITION_MS = 10_000;
+
+/** Whether the unit has exited by design, and is on the way to its next run. */
+export const isBetweenRuns = (unit: UnitFacts, snapshot: NodeUnits | undefined): boolean =>
+  unit.exitsCleanly === true &&
+  !isUp(unit) &&
+  (awaitsAutoRestart(unit) ||
+    (snapshot?.monotonicMs ?? 0) - (unit.stateChangeMs ?? 0) < ROUTINE_TRANSITION_MS);
+
 /** Evaluates an instance by its unit. Returns undefined if systemd sees nothing wrong, so that the checks decide. */
 export const evaluateUnit = (
   service: Service,
@@ -260,6 +271,7 @@ export const evaluateUnit = (
   const fault = isUp(unit) ? undefined : loadFault(unit);
   if (fault !== undefined) return plainVerdict('down', { kind: 'unusable', load: fault.kind });
   if (isCrashing(unit)) return downMaybeByDependency(failureOf(unit, snapshot, nowMs));
+  if (isBetweenRuns(unit, snapshot)) return undefined;
   const timer = stalledTimer(unit)?.unit;
   if (timer) return plainVerdict('degraded', { kind: 'stalled', timer });
   switch (phaseOf(unit)) {
@@ -295,6 +307,7 @@ export const unitContradictionOf = (unit: UnitFacts): Reason | undefined => {
   const fault = loadFault(unit);
   if (fault !== undefined) return { kind: 'contradicted', unit: fault.kind };
   if (hasFailed(unit)) return { kind: 'contradicted', unit: 'failed' };
+  if (unit.exitsCleanly) return undefined;
   if (isInRestartDelay(unit) || isRetrying(unit)) return { kind: 'contradicted', unit: 'restarting' };
   return isIdle(unit) ? { kind: 'contradicted', unit: 'stopped' } : undefined;
 };

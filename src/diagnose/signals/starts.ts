@@ -10,6 +10,7 @@ export const lastStarts = oncePerCluster(({ instances, facts, atMs }) => {
     const snapshot = facts.units.get(node);
     if (!snapshot || !unit?.inactiveExitMs || unit.crashes !== undefined || isTriggeredOneshot(unit))
       continue;
+    if (unit.exitsCleanly) continue;
     // The series of crashes ends when systemd gives up, but the last start was still an automatic one.
     if (hasFailed(unit) && unit.restarts) continue;
     const agoMs = elapsedOnNode(snapshot, unit.inactiveExitMs, atMs) ?? Infinity;

@@ -163,7 +163,7 @@ const earlyExit = (unit: UnitFacts, lines: readonly LogLine[], { followUp }: Sur
   const lastJob = lines.findLast(
     ({ from, text }) => from === 'systemd' && /^(?:Stopping|Started) /u.test(text),
   );
-  if (!exitedAtOnce(unit) || lastJob?.text.startsWith('Stopping ')) return undefined;
+  if (!exitedAtOnce(unit) || unit.exitsCleanly || lastJob?.text.startsWith('Stopping ')) return undefined;
   if (unit.container?.endsByItself) return CONTAINER_ENDS[unit.container.endsByItself];
   return followUp?.settings && earlyExitObstacle(followUp);
 };
@@ -198,6 +198,7 @@ const failsAtOnce = (unit: UnitFacts, lines: readonly LogLine[]): boolean =>
 /** The obstacle of a unit whose starts fail repeatedly or at once, for no known reason. */
 const failedStartObstacle = (unit: UnitFacts, lines: readonly LogLine[]): Obstacle | undefined => {
   const { restarts = 0 } = unit;
+  if (unit.exitsCleanly) return undefined;
   if (restarts < DEFAULT_START_LIMIT || hasWorked(unit)) {
     return failsAtOnce(unit, lines) ? { why: 'its start fails at once', remedy: READ_LOG } : undefined;
   }

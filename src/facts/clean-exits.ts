@@ -1,0 +1,58 @@
+/**
+ * Recognises a program that exits by design and is restarted by its `Restart=` policy, such as a worker that ends after a
+ * batch of jobs. Such a clean exit is no crash. systemd shows the result of a run only until the next one starts, so the
+ * journal is the other source. Pure.
+ */
+
+import { isContainer } from '../model/containers.ts';
+import { RELAPSE_WINDOW_MS } from '../model/incident.ts';
+import type { LogLine, UnitFacts } from '../model/observation.ts';
+import { hasSucceeded, isInRestartDelay, isUp } from '../model/unit-state.ts';
+
+/** A shorter run has done no work even if it succeeds, as with a daemon that forks under `Type=simple`, ms. */
+const MIN_WORK_MS = 3000;
+
+/**
+ * Whether the unit's last run has ended cleanly, as far as its state shows. An end that was not observed is assumed to be
+ * like the one before, until the journal shows it. `nowMs` is on the node's monotonic clock.
+ */
+export const hasExitedCleanly = (
+  unit: UnitFacts,
+  previous: UnitFacts | undefined,
+  nowMs: number,
+): boolean => {
+  const { activeEnterMs = 0, activeExitMs, restarts = 0 } = unit;
+  // Docker keeps no record of earlier runs, so the verdict would depend on the moment of each poll.
+  if (isContainer(unit.unit) || !hasSucceeded(unit) || activeExitMs === undefined) return false;
+  if (activeExitMs === previous?.crashes?.lastMs) return false;
+  // The next start resets `ExecMainCode` together with the result.
+  if (isInRestartDelay(unit) && unit.execMainCode !== undefined)
+    return activeExitMs - activeEnterMs >= MIN_WORK_MS;
+  const isRoutineOver = isUp(unit) && (restarts === 0 || nowMs - activeEnterMs >= RELAPSE_WINDOW_MS);
+  return previous?.exitsCleanly === true && !isRoutineOver;
+};
+
+/** The end of a run or of a failed start. `endMs` is on the node's monotonic clock. */
+export type LoggedEnd = { readonly endMs: number; readonly isClean: boolean };
+
+/** Before systemd 248, the message of a success was "Succeeded." */
+const END_OF_RUN = /: (?:(?<success>Deactivated successfully|Succeeded)\.$|Failed with result ')/u;
+
+/** The ends in systemd's own lines about the unit, oldest first. */
+export const loggedEnds = (unit: UnitFacts, lines: readonly LogLine[]): readonly LoggedEnd[] => {
+  // The start of the first run may be older than the lines.
+  const usualRunMs = unit.exitsCleanly ? Infinity : (unit.crashes?.gapMs ?? 0) - (unit.restartMs ?? 0);
+  const ends: LoggedEnd[] = [];
+  let startMs: number | undefined;
+  for (const { text, monotonicMs } of lines) {
+    if (text.startsWith('Started ')) startMs = monotonicMs;
+    const end = END_OF_RUN.exec(text);
+    if (end === null || monotonicMs === undefined) continue;
+    const isSuccess = end.groups?.success !== undefined;
+    const runMs = startMs === undefined ? usualRunMs : monotonicMs - startMs;
+    // A success of unknown length is no evidence either way.
+    if (isSuccess && startMs === undefined && runMs < MIN_WORK_MS) continue;
+    ends.push({ endMs: monotonicMs, isClean: isSuccess && runMs >= MIN_WORK_MS });
+  }
+  return ends;
+};
