@@ -1,6 +1,7 @@
 /** Interprets systemd's state strings. Other files use these phases and predicates instead of comparing strings. */
 
 import { CONTAINER_TYPE } from './containers.ts';
+import { wasExitAccepted } from './exit-status.ts';
 import { displayedMemory } from './memory-limit.ts';
 import type {
   JobEnd,
@@ -17,7 +18,7 @@ import type { UnitName } from './topology.ts';
 /**
  * The phase of a unit's life cycle.
  * - `reloading`: it runs, and reads its configuration again.
- * - `between-tries`: it has failed, and systemd waits before its next attempt to start it.
+ * - `between-tries`: it has failed or exited, and systemd waits before it starts the unit again.
  * - `unknown`: systemd could not be asked, or reports a state that is newer than this program.
  */
 export type UnitPhase =
@@ -328,7 +329,7 @@ export const isCrashing = ({ active, crashes }: UnitFacts): boolean =>
 
 /** The unit starts once more, after it has failed repeatedly. */
 export const isRetrying = (unit: UnitFacts): boolean =>
-  unit.active === 'activating' && !isInRestartDelay(unit) && isInRestartLoop(unit);
+  unit.active === 'activating' && !isInRestartDelay(unit) && isInRestartLoop(unit) && !unit.exitsCleanly;
 
 /** systemd is running the unit's command again by itself, because the previous attempt has failed. */
 export const isInAutomaticAttempt = (unit: UnitFacts | undefined): unit is UnitFacts =>
@@ -345,7 +346,7 @@ export const isRetryWaitingForUnits = (unit: UnitFacts): boolean =>
 export const isFailing = (unit: UnitFacts): boolean =>
   unit.active === 'failed' ||
   isCrashing(unit) ||
-  isInRestartDelay(unit) ||
+  (isInRestartDelay(unit) && !unit.exitsCleanly) ||
   isRetrying(unit) ||
   isRetryWaitingForUnits(unit);
 
@@ -398,7 +399,7 @@ const hasRun = (unit: UnitFacts): boolean =>
   unit.activeEnterMs === undefined &&
   unit.result === 'success' &&
   unit.execMainCode === CLD_EXITED &&
-  unit.exitCode === 0;
+  wasExitAccepted(unit);
 
 /**
  * The unit is inactive although its last start succeeded: it has done its work, or an unmet `Condition…=` says that
