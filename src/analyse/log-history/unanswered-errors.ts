@@ -20,12 +20,19 @@ const SAME_EVENT_MS = 2000;
 /** An error that has not come back for this long is only in the list of what is new, ms. */
 const LASTS_MS = 600_000;
 
+/** An error with more lines has been judged by its rate, and has ended if it no longer repeats. */
+const MAX_LINES = 5;
+
+/** Names one connection by its address and port, or a process that may have ended since. */
+const PASSING_SUBJECT = /(?:\d\.\d{1,3}|\]):\d{5}\b|\/proc\/\d{1,9}\//u;
+
 /** An error about a peer ends with that peer's repair, and one about a request concerns only its client. */
 const isOwnError = ({ quote, isError }: Kind): boolean =>
   reportsFailure(quote) &&
   outcomeOf(quote, isError) === 'error' &&
   !blamesPeer(quote) &&
-  !isAboutRequest(quote.text);
+  !isAboutRequest(quote.text) &&
+  !PASSING_SUBJECT.test(quote.text);
 
 /** When the error was last logged; undefined unless it is the first of its kind, and no work has followed it. */
 export const unansweredMsOf = (
@@ -34,7 +41,7 @@ export const unansweredMsOf = (
   nowMs: number,
 ): number | undefined => {
   const [episode] = episodes;
-  if (episode === undefined || episodes.length > 1) return undefined;
+  if (episode === undefined || episodes.length > 1 || episode.count > MAX_LINES) return undefined;
   const { fromMs, toMs } = episode;
   if (nowMs - fromMs < ANSWER_MS || nowMs - toMs > LASTS_MS || !isOwnError(kind)) return undefined;
   const beganMs = (other: DatedKind): number => other.episodes[0]?.fromMs ?? Infinity;

@@ -242,6 +242,9 @@ it.each([
   ['it has only just been logged', [line(30, SCAN), line(0.1, MARKER_MISSING)], false],
   ['it is long ago', [line(30, SCAN), line(11, MARKER_MISSING)], false],
   ['it has come before', [line(30, SCAN), line(20, MARKER_MISSING), line(2, MARKER_MISSING)], false],
+  ['it names a connection', [line(30, SCAN), line(2, 'tcp:10.0.0.1:54576: error parsing stream')], false],
+  ['it names a process', [line(30, SCAN), line(2, "Fail to open '/proc/2706/cmdline' error = (2)")], false],
+  ['it was frequent and has ended', [line(30, SCAN), ...everyTwoSeconds(3, 2, MARKER_MISSING)], false],
   ['it blames a peer', [line(30, SCAN), line(2, 'Error: connection refused')], false],
 ])('says whether an error is unanswered if %s', (_, lines, isUnanswered) => {
   const { newLines = [] } = logErrorsAfter(summary([]), feed(lines)) ?? {};
