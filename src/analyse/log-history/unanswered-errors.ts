@@ -5,6 +5,7 @@
 
 import { blamesPeer, isAboutRequest, reportsFailure } from '../../logs/error-line.ts';
 import { outcomeOf } from '../../logs/line-outcome.ts';
+import { RELAPSE_WINDOW_MS } from '../../model/incident.ts';
 import type { Bin } from '../episodes.ts';
 import type { Kind } from './kinds.ts';
 
@@ -17,8 +18,11 @@ const MIN_PAST_MS = 45_000;
 const ANSWER_MS = 15_000;
 /** The lines within this time after an error belong to it, ms. */
 const SAME_EVENT_MS = 2000;
-/** An error that has not come back for this long is only in the list of what is new, ms. */
-const LASTS_MS = 600_000;
+/**
+ * An error that has not come back for this long is only in the list of what is new, ms. An incident is remembered as
+ * long, and accounts for the errors of its time.
+ */
+const LASTS_MS = RELAPSE_WINDOW_MS;
 
 /** An error with more lines has been judged by its rate, and has ended if it no longer repeats. */
 const MAX_LINES = 5;

@@ -15,6 +15,7 @@ import { isSystemOrJob, serviceByName, serviceTitle } from '../../model/topology
 import { hasBaseline, withInstances } from '../signals/delays.ts';
 import { newErrorPatterns } from '../signals/log-errors.ts';
 import { lastStarts } from '../signals/starts.ts';
+import { unansweredErrors } from '../signals/unanswered-errors.ts';
 import { awaitedPeerText, type Hop, hopsText, localBackends, observedHops } from '../signals/waits.ts';
 import type { Detection, Detector } from './detector.ts';
 
@@ -109,6 +110,20 @@ const newErrors = (cluster: ClusterHealth): readonly Sign[] =>
       };
     });
 
+/** A quiet program may report a lasting fault only once, so this sign lasts until its log shows more work. */
+const loneErrors = (cluster: ClusterHealth): readonly Sign[] =>
+  groupsOf(unansweredErrors(cluster), ({ instance }) => instance.service).map((group) => {
+    const [{ instance, text }] = group;
+    const nodes = listNames(group.map((error) => error.instance.node));
+    return {
+      subjects: group.map((error) => instanceSubject(error.instance)),
+      variant: 'lone-error',
+      summary: `${titleOf(instance, cluster)} has logged a new error on ${nodes}, and no work since.`,
+      detail: text,
+      sinceMs: Math.min(...group.map(({ atMs }) => atMs)),
+    };
+  });
+
 /** Whether `next` continues the chain of `hop`. */
 const leadsTo = ({ to }: Hop, next: Hop, cluster: ClusterHealth): boolean =>
   to !== undefined && (next.from === to || localBackends(to, cluster).includes(next.from));
@@ -183,7 +198,7 @@ export const firstSigns: Detector = {
   role: 'anomaly',
   isUnconfirmed: true,
   detect: (cluster) =>
-    [failedChecks, newErrors, unusualWaits, abandonedRequests, secondLeaders]
+    [failedChecks, newErrors, loneErrors, unusualWaits, abandonedRequests, secondLeaders]
       .flatMap((signsOf) => signsOf(cluster))
       .toSorted((one, other) => one.sinceMs - other.sinceMs)
       .map((sign) => ({ ...sign, impact: 'It is not known yet whether that lasts.' })),

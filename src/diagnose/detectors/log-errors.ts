@@ -31,7 +31,7 @@ import {
 import { isOfPresentRun, lostLinesText } from '../signals/lost-success.ts';
 import { failingRequests } from '../signals/requests.ts';
 import { lastStarts } from '../signals/starts.ts';
-import { isKnownOnlyByLog, unansweredErrors } from '../signals/unanswered-errors.ts';
+import { isKnownOnlyByLog } from '../signals/unanswered-errors.ts';
 import { readLogAdvice } from '../steps/proposal.ts';
 import type { Detection, Detector } from './detector.ts';
 
@@ -177,40 +177,13 @@ const describeSshdFaults = (cluster: ClusterHealth): readonly Detection[] => {
   ];
 };
 
-/** Describes the new errors that are too rare to repeat, and that no work has followed. `reported` have a finding. */
-const describeUnanswered = (
-  reported: ReadonlyMap<string, unknown>,
-  cluster: ClusterHealth,
-): readonly Detection[] => {
-  const errors = unansweredErrors(cluster).filter(({ instance }) => !reported.has(instance.service));
-  // Beside a fault, such an error is a clue, and no further problem.
-  if (errors.length === 0 || hasOtherFault(cluster)) return [];
-  return groupsOf(errors, ({ instance }) => instance.service).map((group): Detection => {
-    const [{ instance, text }] = group;
-    const instances = group.map((error) => error.instance);
-    const sinceMs = Math.min(...group.map(({ atMs }) => atMs));
-    return {
-      subjects: instances.map(instanceSubject),
-      services: [instance.service],
-      subjectLabel: instance.service,
-      summary: ({ place }) =>
-        `${serviceTitle(cluster.topology, instance.service)} has logged a new error on ${place}, and no work since.`,
-      detail: text,
-      advice: readLogAdvice(instances),
-      sinceMs,
-      predatesConsole: sinceMs <= cluster.facts.startedAtMs,
-      changeInterval: { fromMs: sinceMs, toMs: sinceMs },
-    };
-  });
-};
-
 /** Reports one finding for each service whose healthy instances log new errors, the most likely cause first. */
 export const logErrors: Detector = {
   kind: LOG_ERRORS,
   isLogErrors: true,
   title: 'New errors in a log',
   condition:
-    'A service passes its checks, but keeps logging an error that it did not log before. That is an alarm if its usual lines of success stop or become rare with it, and is not reported while they go on. An error that it has logged since its start counts, too, if it has no health check, or if the error names another member. In the first half hour after a boot, every such error counts. Without a health check, a single new error counts until the log shows more work.',
+    'A service passes its checks, but keeps logging an error that it did not log before. That is an alarm if its usual lines of success stop or become rare with it, and is not reported while they go on. An error that it has logged since its start counts, too, if it has no health check, or if the error names another member. In the first half hour after a boot, every such error counts.',
   role: 'anomaly',
   isTransient: true,
   detect: (cluster) => {
@@ -222,7 +195,7 @@ export const logErrors: Detector = {
         ? describeLostWork(service, costlyErrors, cluster)
         : describeErrors(service, serviceErrors, byService.size - 1, cluster);
     });
-    return [...ofServices, ...describeSshdFaults(cluster), ...describeUnanswered(byService, cluster)];
+    return [...ofServices, ...describeSshdFaults(cluster)];
   },
 };
 
