@@ -13,6 +13,12 @@ import { hasSucceeded, isInRestartDelay, isUp } from '../model/unit-state.ts';
 const MIN_WORK_MS = 3000;
 
 /**
+ * systemd also calls it a success if SIGTERM ends the program, or if its unit ignores the exit code. `exitCode` is then
+ * the number of the signal, or that code.
+ */
+export const wasEndedByForce = ({ exitCode = 0 }: Pick<UnitFacts, 'exitCode'>): boolean => exitCode !== 0;
+
+/**
  * Whether the unit's last run has ended cleanly, as far as its state shows. An end that was not observed is assumed to be
  * like the one before, until the journal shows it. `nowMs` is on the node's monotonic clock.
  */
@@ -27,7 +33,7 @@ export const hasExitedCleanly = (
   if (activeExitMs === previous?.crashes?.lastMs) return false;
   // The next start resets `ExecMainCode` together with the result.
   if (isInRestartDelay(unit) && unit.execMainCode !== undefined)
-    return activeExitMs - activeEnterMs >= MIN_WORK_MS;
+    return !wasEndedByForce(unit) && activeExitMs - activeEnterMs >= MIN_WORK_MS;
   const isRoutineOver = isUp(unit) && (restarts === 0 || nowMs - activeEnterMs >= RELAPSE_WINDOW_MS);
   return previous?.exitsCleanly === true && !isRoutineOver;
 };

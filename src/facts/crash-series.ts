@@ -19,7 +19,7 @@ import {
   isUp,
   unitEndOf,
 } from '../model/unit-state.ts';
-import { hasExitedCleanly, type LoggedEnd, loggedEnds } from './clean-exits.ts';
+import { hasExitedCleanly, type LoggedEnd, loggedEnds, wasEndedByForce } from './clean-exits.ts';
 
 /** A unit whose crashes are less than this far apart does no work in between, ms. */
 const CRASH_LOOP_MS = 15_000;
@@ -173,7 +173,7 @@ const withLoggedEnds = (unit: UnitFacts, lines: readonly LogLine[], nowMs: numbe
   if (exitsCleanly && !lastEnd.isClean)
     return { ...plainUnit, crashes: withCrash(crashes, activeExitMs, { restarts }) };
   const isMiscounted = crashes?.lastMs === activeExitMs && lastEnd.isClean && ends.at(-1)?.isClean;
-  if (!isMiscounted || !hasSucceeded(unit)) return unit;
+  if (!isMiscounted || !hasSucceeded(unit) || wasEndedByForce(crashes.end ?? {})) return unit;
   const series = seriesOfEnds(ends, crashes);
   const realCrashes = series && afterUptime(unit, nowMs - series.lastMs, series);
   return { ...plainUnit, exitsCleanly: true, ...(realCrashes && { crashes: realCrashes }) };

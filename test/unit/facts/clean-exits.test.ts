@@ -149,3 +149,16 @@ describe.each(Object.entries(OBSERVERS))('a console that %s', (_, observe) => {
     expect(verdictIn(withState(observe(worker, withoutChecks), stopped))).toBe('down');
   });
 });
+
+test('counts the ends by SIGTERM as crashes, although systemd and its journal call them a success', () => {
+  const worker = workerWith(20_000);
+  const world = RUNS.reduce(
+    (before, run) => {
+      const killed = withState(before, { ...worker.waiting(run), execMainCode: 2, exitCode: 15 });
+      return withObservations(withState(killed, worker.running(run + 1)), [worker.log(run)]);
+    },
+    withState(withoutChecks, worker.running(0)),
+  );
+  expect(crashCountIn(world)).toBe(RUNS.length);
+  expect(verdictIn(world)).not.toBe('ok');
+});
