@@ -73,15 +73,18 @@ const SMTP_PATIENCE_MS = 12_000;
 const GOODBYE_MS = 500;
 const SUBMISSION_PORT = 587;
 
-/** Calls `onEnd` once, with whether the server now expects a handshake, or with the reason why it has not said. */
+/** Whether the server expects a handshake. `refused`: it has offered TLS, and then turned the request down. */
+type Agreement = boolean | 'refused';
+
+/** Calls `onEnd` once, with the server's answer, or with the reason why it has given none. */
 const negotiate = (
   socket: Socket,
   steps: readonly Step[],
-  onEnd: (end: boolean | ProbeFailure) => void,
+  onEnd: (end: Agreement | ProbeFailure) => void,
 ): void => {
   const remainingSteps = [...steps];
   let answer = '';
-  const finish = (end: boolean | ProbeFailure): void => {
+  const finish = (end: Agreement | ProbeFailure): void => {
     socket.off('data', onData).off('close', onClose);
     onEnd(end);
   };
@@ -98,7 +101,7 @@ const negotiate = (
       finish(probeFailure('too-large', `answer larger than ${ANSWER_MAX_CHARS / 1024} KiB`));
     else if (remainingSteps[0]?.complete.test(answer)) {
       if (remainingSteps.shift()?.agrees.test(answer)) sendNext();
-      else finish(false);
+      else finish(remainingSteps.length === 0 && steps.length > 1 ? 'refused' : false);
     }
   };
   socket.on('data', onData).on('close', onClose);
@@ -179,6 +182,10 @@ export const probeStartTls = (
         negotiate(socket, dialogue.steps, (agreement) => {
           if (agreement === true) startTls();
           else if (agreement === false) sayGoodbye(socket, dialogue, clock, end);
+          else if (agreement === 'refused')
+            sayGoodbye(socket, dialogue, clock, () =>
+              end(probeFailure('protocol', 'offers STARTTLS, but refuses it')),
+            );
           else end(agreement);
         });
       },

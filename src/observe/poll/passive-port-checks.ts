@@ -6,7 +6,7 @@
  */
 
 import type { Clock } from '../../lib/clock.ts';
-import { isDatesCheck } from '../../model/checks/certificates.ts';
+import { isDatesCheck, isStartTlsCheck } from '../../model/checks/certificates.ts';
 import type { CheckId, CheckTarget, NodeName } from '../../model/inventory.ts';
 import type { ProbeResult } from '../../model/observation.ts';
 import { DEFAULT_SLOW_MS, STABLE_INTERVAL_MS } from '../../model/topology/check-schedule.ts';
@@ -151,9 +151,12 @@ export const withPassivePortChecks = ({
     const listing =
       knownResult && (await waitAtMost(listenersOf(target.node, signal), limitMs, signal, clock));
     const isListed = listing?.kind === 'value' && listenAddressesOf(listing.value, target.port) !== '';
+    // Without a list, a conversation at every poll would fill the server's log.
+    const mustSpareLog =
+      isStartTlsCheck(target.spec) && !(listing?.kind === 'value' && listing.value.length > 0);
     // A snapshot that has arrived meanwhile may show a restart.
-    const lastResult = isListed && recall();
-    if (lastResult && !lastResult.ok) return { ...lastResult, atMs };
+    const lastResult = (isListed || mustSpareLog) && recall();
+    if (lastResult && !(lastResult.ok && isListed)) return { ...lastResult, atMs };
     if (lastResult) return { ...lastResult, atMs, response: { kind: 'tcp', isListed: true } };
     const result = await connect(target, signal);
     if (!signal.aborted) certificates?.remember(target, result);
@@ -191,7 +194,7 @@ export const withPassivePortChecks = ({
   };
 
   return (target, signal) => {
-    if (!mayUseList(target)) return probe(target, signal);
+    if (!mayUseList(target) && !isStartTlsCheck(target.spec)) return probe(target, signal);
     return isDatesCheck(target.spec) ? checkDates(target, signal) : checkPort(target, signal);
   };
 };

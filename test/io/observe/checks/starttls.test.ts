@@ -117,6 +117,14 @@ it.each(GOODBYES)('passes if %s offers no TLS, and does not insist', async (prot
   expect([result.ok, result.certificate, rest]).toEqual([true, undefined, goodbye]);
 });
 
+it('fails if the server offers TLS and then refuses it, as Postfix does with a wrong key', async () => {
+  const answers = [...ANSWERS.smtp.slice(0, 2), '454 4.7.0 TLS not available due to local problem\r\n'];
+  expect(await poll('smtp', answers)).toMatchObject({
+    result: { failure: { kind: 'protocol' } },
+    rest: 'QUIT\r\n',
+  });
+});
+
 it.each([
   ['smtp', true],
   ['postgresql', true],
