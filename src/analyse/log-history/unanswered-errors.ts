@@ -27,8 +27,9 @@ const LASTS_MS = RELAPSE_WINDOW_MS;
 /** An error with more lines has been judged by its rate, and has ended if it no longer repeats. */
 const MAX_LINES = 5;
 
-/** Names one connection by its address and port, or a process that may have ended since. */
-const PASSING_SUBJECT = /(?:\d\.\d{1,3}|\]):\d{5}\b|\/proc\/\d{1,9}\//u;
+/** Names one connection by its address and port, a client as mail servers do, or a process that may have ended since. */
+const PASSING_SUBJECT =
+  /(?:\d\.\d{1,3}|\]):\d{5}\b|\w\[(?:\d{1,3}\.\d|[\da-f]{0,4}:[\da-f]{0,4}:)|\/proc\/\d{1,9}\//u;
 
 /** An error about a peer ends with that peer's repair, and one about a request concerns only its client. */
 const isOwnError = ({ quote, isError }: Kind): boolean =>
@@ -49,10 +50,16 @@ export const unansweredMsOf = (
   const { fromMs, toMs } = episode;
   if (nowMs - fromMs < ANSWER_MS || nowMs - toMs > LASTS_MS || !isOwnError(kind)) return undefined;
   const beganMs = (other: DatedKind): number => other.episodes[0]?.fromMs ?? Infinity;
+  const endedMs = (other: DatedKind): number => other.episodes.at(-1)?.toMs ?? 0;
   const isAnswer = (other: DatedKind): boolean =>
     !other.kind.isError &&
-    (other.episodes.at(-1)?.toMs ?? 0) > toMs + SAME_EVENT_MS &&
-    (beganMs(other) < fromMs || outcomeOf(other.kind.quote, false) === 'success');
+    ((beganMs(other) < fromMs && endedMs(other) > toMs + SAME_EVENT_MS) ||
+      (endedMs(other) > toMs && outcomeOf(other.kind.quote, false) === 'success'));
+  // A failed connection may log several errors, of which only one names the client.
+  const isOfSameClient = (other: DatedKind): boolean =>
+    other.kind.isError &&
+    Math.abs(endedMs(other) - toMs) <= SAME_EVENT_MS &&
+    PASSING_SUBJECT.test(other.kind.quote.text);
   const hasPast = siblings.some((other) => fromMs - beganMs(other) >= MIN_PAST_MS);
-  return hasPast && !siblings.some(isAnswer) ? toMs : undefined;
+  return hasPast && !siblings.some(isAnswer) && !siblings.some(isOfSameClient) ? toMs : undefined;
 };

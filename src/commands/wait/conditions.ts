@@ -136,7 +136,7 @@ const instanceCondition = (cluster: Cluster, service: ServiceName, node: NodeNam
     name: service,
     unit,
     state,
-    message: reasonText(reason) || (anomaly?.summary ?? ''),
+    message: reasonText(reason) || (anomaly ?? ''),
     // A warning, such as a certificate that expires next week, must not hold up the wait for one service.
     isMet: isStable && instance !== undefined && hasNoFault(instance),
   };

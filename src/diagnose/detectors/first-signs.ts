@@ -30,6 +30,9 @@ const LONG_WAIT_MS = 1000;
 /** The variant of checks that fail together or contradict each other, which is too rare to be ignored as noise. */
 export const RELATED_CHECKS = 'checks';
 
+/** The variant of an error that no work has followed. No other detector will confirm it, so it is never ignored either. */
+export const LONE_ERROR = 'lone-error';
+
 type Sign = Detection & { readonly variant: string; readonly sinceMs: number };
 
 const isWatchedService = (instance: InstanceState, cluster: ClusterHealth): boolean =>
@@ -117,7 +120,7 @@ const loneErrors = (cluster: ClusterHealth): readonly Sign[] =>
     const nodes = listNames(group.map((error) => error.instance.node));
     return {
       subjects: group.map((error) => instanceSubject(error.instance)),
-      variant: 'lone-error',
+      variant: LONE_ERROR,
       summary: `${titleOf(instance, cluster)} has logged a new error on ${nodes}, and no work since.`,
       detail: text,
       sinceMs: Math.min(...group.map(({ atMs }) => atMs)),

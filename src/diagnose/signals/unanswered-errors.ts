@@ -4,6 +4,7 @@ import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
 import { groupsOf } from '../../model/collections.ts';
 import { instanceSubject } from '../../model/finding.ts';
 import type { NewLine } from '../../model/log.ts';
+import { oncePerCluster } from '../../model/lookup.ts';
 import { maintenanceFor } from '../../model/maintenance-windows.ts';
 import { isSystemOrJob, serviceByName } from '../../model/topology/graph.ts';
 import { withInstances } from './delays.ts';
@@ -40,7 +41,7 @@ const mayBeRepaired = ({ service }: InstanceState, lastMs: number, cluster: Clus
   ) || [...cluster.facts.logErrors.values()].some(({ lastCommandMs = 0 }) => lastMs < lastCommandMs);
 
 /** The first such error of each healthy instance. */
-export const unansweredErrors = (cluster: ClusterHealth): readonly UnansweredError[] => {
+export const unansweredErrors = oncePerCluster((cluster): readonly UnansweredError[] => {
   const errors = withInstances(cluster, cluster.facts.logErrors, ({ newLines }) => newLines).filter(
     ({ instance, unansweredMs }) =>
       unansweredMs !== undefined &&
@@ -50,4 +51,4 @@ export const unansweredErrors = (cluster: ClusterHealth): readonly UnansweredErr
       !maintenanceFor(cluster, instanceSubject(instance), LOG_ERRORS),
   );
   return groupsOf(errors, ({ instance }) => instance).map(([first]) => first);
-};
+});

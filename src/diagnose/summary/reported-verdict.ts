@@ -7,6 +7,7 @@ import type { Cluster, InstanceState, Verdict } from '../../model/cluster.ts';
 import { type Finding, hasOnlyAnomaly } from '../../model/finding.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { instancesAmong } from '../../model/lookup.ts';
+import { unansweredErrors } from '../signals/unanswered-errors.ts';
 
 const withAnomaly = (verdict: Verdict, findings: readonly Finding[]): Verdict =>
   verdict === 'ok' && hasOnlyAnomaly(findings) ? 'unknown' : verdict;
@@ -23,12 +24,14 @@ export const reportedVerdictWithoutMaintenance = ({ headline, findings }: Cluste
     findings.filter(({ inMaintenance }) => !inMaintenance),
   );
 
-/** The anomaly that keeps this instance from being called healthy, if there is one. */
-export const anomalyOf = (cluster: Cluster, { id }: Pick<InstanceState, 'id'>): Finding | undefined =>
+/** Describes the anomaly that keeps this instance from being called healthy, if there is one. */
+export const anomalyOf = (cluster: Cluster, { id }: Pick<InstanceState, 'id'>): string | undefined =>
   cluster.findings.find(
     ({ role, subjects }) =>
       role === 'anomaly' && instancesAmong(cluster, subjects).some((one) => one.id === id),
-  );
+  )?.summary ??
+  // The header has room for only one of these, and for none beside another problem.
+  unansweredErrors(cluster).find(({ instance }) => instance.id === id)?.text;
 
 /** The nodes whose services have never been read. Any service may run there, so none is healthy as a whole. */
 export const undiscoveredNodes = ({ topology, inventory }: Cluster): readonly NodeName[] =>

@@ -245,6 +245,20 @@ it.each([
   ['it names a connection', [line(30, SCAN), line(2, 'tcp:10.0.0.1:54576: error parsing stream')], false],
   ['it names a process', [line(30, SCAN), line(2, "Fail to open '/proc/2706/cmdline' error = (2)")], false],
   ['it was frequent and has ended', [line(30, SCAN), ...everyTwoSeconds(3, 2, MARKER_MISSING)], false],
+  [
+    'a success follows it at once',
+    [line(30, SCAN), line(2, MARKER_MISSING), line(1.99, 'Sync is done')],
+    false,
+  ],
+  [
+    'a scanner has caused it',
+    [
+      line(30, SCAN),
+      line(2, 'SSL_accept error from unknown[203.0.113.5]: -1'),
+      line(1.999, 'warning: TLS library problem: error:0A000102'),
+    ],
+    false,
+  ],
   ['it blames a peer', [line(30, SCAN), line(2, 'Error: connection refused')], false],
 ])('says whether an error is unanswered if %s', (_, lines, isUnanswered) => {
   const { newLines = [] } = logErrorsAfter(summary([]), feed(lines)) ?? {};
