@@ -44,17 +44,30 @@ export type LoggedEnd = { readonly endMs: number; readonly isClean: boolean };
 /** Before systemd 248, the message of a success was "Succeeded." */
 const END_OF_RUN = /: (?:(?<success>Deactivated successfully|Succeeded)\.$|Failed with result ')/u;
 
-/** The ends in systemd's own lines about the unit, oldest first. */
-export const loggedEnds = (unit: UnitFacts, lines: readonly LogLine[]): readonly LoggedEnd[] => {
+/** A program that handles a signal usually says so, and then exits with 0. */
+const NAMES_SIGNAL = /\bSIG(?:TERM|INT|HUP|QUIT)\b|\bsignal\b|^Terminated$/iu;
+
+/** The time that a program may take from such a line to its end, ms. */
+const SHUTDOWN_MS = 3000;
+
+/** The ends in `lines`, which are systemd's own, oldest first. `allLines` also has those of the program. */
+export const loggedEnds = (
+  unit: UnitFacts,
+  lines: readonly LogLine[],
+  allLines: readonly LogLine[],
+): readonly LoggedEnd[] => {
+  const signals = allLines.filter(({ from, text }) => from !== 'systemd' && NAMES_SIGNAL.test(text));
+  const followsSignal = (endMs: number): boolean =>
+    signals.some(({ atMs }) => atMs <= endMs && endMs - atMs < SHUTDOWN_MS);
   // The start of the first run may be older than the lines.
   const usualRunMs = unit.exitsCleanly ? Infinity : (unit.crashes?.gapMs ?? 0) - (unit.restartMs ?? 0);
   const ends: LoggedEnd[] = [];
   let startMs: number | undefined;
-  for (const { text, monotonicMs } of lines) {
+  for (const { text, atMs, monotonicMs } of lines) {
     if (text.startsWith('Started ')) startMs = monotonicMs;
     const end = END_OF_RUN.exec(text);
     if (end === null || monotonicMs === undefined) continue;
-    const isSuccess = end.groups?.success !== undefined;
+    const isSuccess = end.groups?.success !== undefined && !followsSignal(atMs);
     const runMs = startMs === undefined ? usualRunMs : monotonicMs - startMs;
     // A success of unknown length is no evidence either way.
     if (isSuccess && startMs === undefined && runMs < MIN_WORK_MS) continue;

@@ -10,6 +10,7 @@
 import { episodeIntervalMs, seriesQuietMs } from '../model/fault-series.ts';
 import { RELAPSE_WINDOW_MS } from '../model/incident.ts';
 import type { CrashSeries, LogLine, NodeUnits, UnitFacts } from '../model/observation.ts';
+import type { UnitName } from '../model/topology.ts';
 import {
   awaitsAutoRestart,
   hasFailed,
@@ -162,11 +163,19 @@ const seriesOfEnds = (ends: readonly LoggedEnd[], { restarts, end }: CrashSeries
       undefined,
     );
 
+/** Whether clients connect to the unit. */
+type IsServer = (unit: UnitName) => boolean;
+
 /** Corrects the unit if the log shows that its last run has ended otherwise than was assumed. */
-const withLoggedEnds = (unit: UnitFacts, lines: readonly LogLine[], nowMs: number): UnitFacts => {
+const withLoggedEnds = (
+  unit: UnitFacts,
+  lines: readonly LogLine[],
+  nowMs: number,
+  isServer: IsServer,
+): UnitFacts => {
   const { crashes, exitsCleanly, ...plainUnit } = unit;
   const { activeExitMs = Infinity, restarts = 0 } = unit;
-  const ends = loggedEnds(unit, linesSinceFreshStart(lines));
+  const ends = loggedEnds(unit, linesSinceFreshStart(lines), lines);
   // The log may be behind the unit's state, or ahead of it.
   const lastEnd = ends.find(({ endMs }) => endMs >= activeExitMs - LOG_SLACK_MS);
   if (lastEnd === undefined) return unit;
@@ -174,6 +183,8 @@ const withLoggedEnds = (unit: UnitFacts, lines: readonly LogLine[], nowMs: numbe
     return { ...plainUnit, crashes: withCrash(crashes, activeExitMs, { restarts }) };
   const isMiscounted = crashes?.lastMs === activeExitMs && lastEnd.isClean && ends.at(-1)?.isClean;
   if (!isMiscounted || !hasSucceeded(unit) || wasEndedByForce(crashes.end ?? {})) return unit;
+  // The journal also calls an end by SIGTERM a success. Few servers exit by design, so that is too little evidence.
+  if (isServer(unit.unit)) return unit;
   const series = seriesOfEnds(ends, crashes);
   const realCrashes = series && afterUptime(unit, nowMs - series.lastMs, series);
   return { ...plainUnit, exitsCleanly: true, ...(realCrashes && { crashes: realCrashes }) };
@@ -187,6 +198,7 @@ const withLoggedEnds = (unit: UnitFacts, lines: readonly LogLine[], nowMs: numbe
 export const withLoggedRuns = (
   snapshot: NodeUnits | undefined,
   logs: ReadonlyMap<string, readonly LogLine[]> | undefined,
+  isServer: IsServer,
 ): NodeUnits | undefined => {
   if (!snapshot?.units.some((unit) => unit.crashes ?? unit.exitsCleanly)) return undefined;
   const units = snapshot.units.map((unit) => {
@@ -197,7 +209,7 @@ export const withLoggedRuns = (
       crashes !== undefined &&
       crashes.firstMs === undefined &&
       lines.findLast(isRestartMessage)?.text.startsWith('Stopping ') === true;
-    return isStopped ? withoutSeries : withLoggedEnds(unit, lines, snapshot.monotonicMs ?? 0);
+    return isStopped ? withoutSeries : withLoggedEnds(unit, lines, snapshot.monotonicMs ?? 0, isServer);
   });
   return units.some((unit, index) => unit !== snapshot.units[index]) ? { ...snapshot, units } : undefined;
 };

@@ -19,6 +19,8 @@ import type {
 } from '../model/observation.ts';
 import type { ProcessStats } from '../model/process-stats.ts';
 import { reuseIfEqual } from '../model/structural-sharing.ts';
+import { unitSet } from '../model/topology/service-units.ts';
+import type { UnitName } from '../model/topology.ts';
 import { withChangedFiles } from './changed-files.ts';
 import { withLoggedRuns } from './crash-series.ts';
 import { interpretResponse, isWrongResponse } from './health-response.ts';
@@ -366,10 +368,16 @@ const addNodeObservation = (draft: Draft, observation: NodeObservation): void =>
   }
 };
 
+const checksPortOf = ({ spec, units = [] }: CheckTarget, unit: UnitName): boolean =>
+  spec.kind !== 'command' && unitSet(units).has(unit);
+
 /** Corrects the node's units with what its log and its processes show, whichever of them was observed first. */
 const reconcileUnits = (draft: Draft, { kind, node }: NodeObservation): void => {
   if (kind === 'units' || kind === 'log') {
-    const correctedUnits = withLoggedRuns(draft.facts.units.get(node), draft.facts.pushed.get(node)?.logs);
+    const { units, pushed, checks } = draft.facts;
+    const isServer = (unit: UnitName): boolean =>
+      checks.values().some(({ target }) => target.node === node && checksPortOf(target, unit));
+    const correctedUnits = withLoggedRuns(units.get(node), pushed.get(node)?.logs, isServer);
     if (correctedUnits !== undefined) setFact(draft, 'units', node, correctedUnits);
   }
   const withSuspendedUnits = withSuspended(draft.facts.units.get(node), draft.facts.processStats.get(node));

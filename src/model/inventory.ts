@@ -33,7 +33,7 @@ export type CheckTarget = {
   readonly serverName: string;
   /** The node that listens at `host`, if that is known and is not `node`. */
   readonly holder?: NodeName;
-  /** The units of the service: for a command, which is assumed to call them, and for the check of a user unit. */
+  /** The units of the service. A command is assumed to call them. */
   readonly units?: readonly UnitName[];
   /** For a group check, whose own `node` is empty: the same check on each member that may be asked. */
   readonly members?: readonly CheckTarget[];

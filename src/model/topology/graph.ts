@@ -6,7 +6,7 @@ import { checkId, entryPointTarget, instanceId } from '../inventory.ts';
 import type { NodeUnits } from '../observation.ts';
 import type { CheckSpec, ImpactRow, Service, ServiceName, Step, Topology, UnitName } from '../topology.ts';
 import { ENTRY_POINT_SERVICE, SYSTEM_LEVEL } from '../topology.ts';
-import { expandUnitPatterns, hasUnit, isUserUnit, matchesUnitPattern, unitNames } from './service-units.ts';
+import { expandUnitPatterns, hasUnit, matchesUnitPattern, unitNames } from './service-units.ts';
 
 /**
  * A direct dependency between services: on the same node by Requires= or Wants=, or `needs` on any node. `may need`
@@ -269,7 +269,7 @@ const targetOf = (node: ClusterNode, service: Service, spec: CheckSpec): CheckTa
     port: node.ports.get(spec.port) ?? spec.port,
     ...(via && { via }),
     serverName: spec.site ?? node.serverName ?? node.address,
-    ...((spec.kind === 'command' || isUserUnit(service.unit)) && { units: unitNames(service) }),
+    units: unitNames(service),
   };
 };
 

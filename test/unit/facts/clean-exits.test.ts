@@ -36,7 +36,7 @@ const withoutChecks = worldWithTopology(
 );
 
 /** The states and log lines of a worker whose runs last `runMs`, and of which those in `failedRuns` fail. */
-const workerWith = (runMs: number, failedRuns: readonly number[] = []) => {
+const workerWith = (runMs: number, failedRuns: readonly number[] = [], lastWords?: string) => {
   const startMs = (run: number) => NODE_CLOCK_MS + run * (runMs + RESTART_MS);
   const endMs = (run: number) => startMs(run) + runMs;
   const running = (run: number): UnitFacts =>
@@ -67,12 +67,15 @@ const workerWith = (runMs: number, failedRuns: readonly number[] = []) => {
     monotonicMs,
     text,
   });
+  const lastWordsOf = (run: number): readonly LogLine[] =>
+    lastWords === undefined ? [] : [{ ...line(endMs(run) - 50, lastWords), from: 'unit' }];
   const log = (...runs: readonly number[]): Observation => ({
     kind: 'log',
     node: NODE,
     dropped: 0,
     lines: runs.flatMap((run) => [
       line(startMs(run), `Started ${UNIT}.`),
+      ...lastWordsOf(run),
       line(endMs(run), `${UNIT}: ${failedRuns.includes(run) ? FAILURE : SUCCESS}`),
     ]),
   });
@@ -161,4 +164,22 @@ test('counts the ends by SIGTERM as crashes, although systemd and its journal ca
   );
   expect(crashCountIn(world)).toBe(RUNS.length);
   expect(verdictIn(world)).not.toBe('ok');
+});
+
+test('a console that opens later counts the ends of a server as crashes, because SIGTERM looks the same', () => {
+  const world = afterPolls(OBSERVERS['opens later'](workerWith(4900), withCheck), 3);
+  expect([crashCountIn(world), verdictIn(world)]).toEqual([RUNS.length, 'down']);
+});
+
+test('a server that is seen to exit with 0 does not crash', () => {
+  expect(crashCountIn(OBSERVERS['sees every state'](workerWith(4900), withCheck))).toBe(0);
+});
+
+test.each([
+  ['Received SIGTERM scheduling shutdown...', RUNS.length],
+  ['[INFO] Handling signal: term', RUNS.length],
+  ['batch done, 20 jobs', 0],
+])('if the last line of each run is "%s", there are %i crashes', (lastWords, count) => {
+  for (const observer of ['polls and reads the journal', 'opens later'] as const)
+    expect(crashCountIn(OBSERVERS[observer](workerWith(4900, [], lastWords), withoutChecks))).toBe(count);
 });
