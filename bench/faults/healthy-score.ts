@@ -80,6 +80,10 @@ const isRareSlurmReset = (lines: readonly LogLine[]): boolean =>
     ({ source, text }) => source.includes('slurmdbd') && /_conn_readable: .* reset by peer/u.test(text),
   );
 
+/** OVN's leader hands over its role before it writes a snapshot, and then rejects the replies that are on their way. */
+const isLeaderHandover = ({ text }: LogLine): boolean =>
+  /\|raft\|INFO\|rejected \w+ \(not leader\)$/u.test(text);
+
 /** All lines of one record in RabbitMQ's log begin with the same time, level and process. */
 const rabbitRecordOf = ({ text }: LogLine): string | undefined =>
   /^.{1,40} \[error\] <[\d.]+>/u.exec(text)?.[0];
@@ -107,6 +111,7 @@ export const scoreHealthy = (watched: Watched): HealthyScore => {
   const isUsual = ({ lines, inBaseline }: Group): boolean =>
     lines.every(isVisitorsMistake) ||
     isRareSlurmReset(lines) ||
+    lines.every(isLeaderHandover) ||
     lines.every((line) => channelRaces.has(rabbitRecordOf(line))) ||
     (inBaseline > 0 && lines.length / logged.forMs <= (RATE_FACTOR * inBaseline) / baseline.forMs);
   return {

@@ -16,7 +16,7 @@ import type { Flow } from '../model/traffic.ts';
 /** A request that is open or was answered after this long counts as a wait, ms. */
 const WAIT_MS = 300;
 /** The same for a connection whose timers are ambiguous, and for a client that has given up, ms. */
-const LONG_WAIT_MS = 1000;
+export const LONG_WAIT_MS = 1000;
 /** A delayed ACK comes within this time, and the response to a TCP keepalive never does, ms. */
 const DELAYED_ACK_MS = 500;
 /** Data that is sent this soon after other data has arrived is a reaction to it, ms. A timer's tick lasts up to 10 ms. */

@@ -88,6 +88,21 @@ describe('a client whose last data has no answer', () => {
     add(350, false, 0);
     expect(add(4140, true, 5000)).toMatchObject([{ ms: 4140, definiteMs: 350 }]);
   });
+
+  it.each([
+    [1, 0],
+    [2, 21_600],
+  ])(
+    'whose requests often have no answer, and that has %i such connections, waits for %i ms',
+    (count, ms) => {
+      const history = newFlowHistory();
+      const add = (samples: readonly { id: string; ms: number }[], nowMs: number) =>
+        addReading(history, [{ unit: 'app', host: '', port: 11_211, kind: 'wait', samples }], 'none', nowMs);
+      for (const nowMs of [0, 16_000, 32_000]) add([{ id: `a#${nowMs}`, ms: 5000 }], nowMs);
+      const samples = Array.from({ length: count }, (_, index) => ({ id: `b#${index}`, ms: 21_600 }));
+      expect(add(samples, 60_000)).toMatchObject([{ ms: 21_600, definiteMs: ms }]);
+    },
+  );
 });
 
 it('omits the addresses of external clients when it reports a slow network path', () => {
