@@ -23,6 +23,7 @@ import type { CheckTarget, NodeName } from '../model/inventory.ts';
 import { unconfirmedFailures } from '../model/lookup.ts';
 import type { Observation, ProbeResult } from '../model/observation.ts';
 import { expectedTargets } from '../model/topology/graph.ts';
+import type { ServiceName } from '../model/topology.ts';
 import type { Prober } from '../observe/checks/prober.ts';
 import type { Network } from '../observe/network.ts';
 import { withPassivePortChecks } from '../observe/poll/passive-port-checks.ts';
@@ -49,6 +50,8 @@ export type SettleOptions = {
   readonly onFault: (fault: string) => void;
   /** Called as soon as a check fails, or a cause is known. */
   readonly onProblem?: () => void;
+  /** Reads only these nodes, and polls only this service's checks there. All else stays unknown. */
+  readonly only?: { readonly service: ServiceName; readonly nodes: readonly NodeName[] };
 };
 
 /** Returns the functions for checks that may need ssh. `ensureLogin` logs in to all nodes at its first call. */
@@ -276,10 +279,13 @@ const readEvidence = async ({ watch: { tasks, poller }, evaluator }: PollRun): P
 const settle = async (run: PollRun): Promise<Cluster> => {
   const { config, context, watch, evaluator } = run;
   const { pendingObservations, evaluatePending } = evaluator;
+  const { only } = context;
   const checks = createCheckRounds(run).confirmChecks();
   await Promise.all([
     checks.then((passedChecks) => pollChecksAgain(run, passedChecks)),
-    ...watch.nodes.map(({ node }) => pollNode(run, node.name, checks)),
+    ...watch.nodes
+      .filter(({ node }) => only?.nodes.includes(node.name) ?? true)
+      .map(({ node }) => pollNode(run, node.name, checks)),
   ]);
   await watch.poller.whenIdle();
   pendingObservations.push(...(await readAuditFacts(config, context.clock.now(), context.onFault)));
@@ -287,7 +293,7 @@ const settle = async (run: PollRun): Promise<Cluster> => {
   await Promise.all([pollUndecidedGroups(run), watch.tasks.readMemoryUsage(context.stopped)]);
   if (pendingObservations.length > 0) evaluatePending();
   await pollFirstSigns(run);
-  if (!context.stopped.aborted) saveServiceHistory(config, evaluator.cluster().services);
+  if (!context.stopped.aborted && !only) saveServiceHistory(config, evaluator.cluster().services);
   return readEvidence(run);
 };
 
@@ -297,14 +303,18 @@ export const pollUntilSettled = async (
   connections: SshPool | undefined,
   context: SettleOptions,
 ): Promise<Cluster> => {
-  const { clock, random, stopped } = context;
+  const { clock, random, stopped, only } = context;
   const { createProber } = context.network ?? (await import('../observe/checks/prober.ts'));
-  const targets = expectedTargets(config.topology, config.inventory).map(withoutInterval);
+  const allTargets = expectedTargets(config.topology, config.inventory).map(withoutInterval);
+  const targets = allTargets.filter(
+    ({ service, node, members }) =>
+      !only || (service === only.service && (members !== undefined || only.nodes.includes(node))),
+  );
   const { ensureLogin, probeAfterLogin } = withLogin(connections, stopped);
   // A check over ssh would otherwise use up its time with the login.
   if (targets.some(({ via }) => via === 'ssh')) await ensureLogin();
 
-  const evaluator = createEvaluator(config, targets, context);
+  const evaluator = createEvaluator(config, allTargets, context);
   const results = new Map(targets.map(({ id }): [string, ProbeResult[]] => [id, []]));
   const snapshots = new Map<NodeName, Promise<unknown>>();
   const firstSnapshot: PollRun['firstSnapshot'] = (node) =>

@@ -56,6 +56,15 @@ describe('while the header shows an anomaly in place of "healthy"', () => {
   });
 });
 
+it('wait for one service on one node is not held up by another node that does not answer', async () => {
+  const simulation = simulate();
+  await simulation.clock.advance(60_000);
+  simulation.world.inject({ kind: 'vanish', node: 'node03' });
+  expect(await simulation.run('wait', '--for', 'flaredb@node01', '--timeout', '4s')).toMatchObject({
+    exitCode: 0,
+  });
+});
+
 describe('logs --priority', () => {
   const LINES = ['ERROR row 7 was lost', '{"level":"fatal","msg":"row 8 was lost"}', 'WARNING row 9 is late'];
   const rowsIn = (stdout: string): readonly string[] => stdout.match(/row \d+/gu) ?? [];

@@ -46,8 +46,9 @@ const unreadCondition: Condition = {
   isMet: false,
 };
 
-/** Polls the cluster as `status` does. Resolves with undefined if a signal or the time limit has ended that. */
+/** Polls what the goal covers as `status` does. Resolves with undefined if a signal or the time limit has ended that. */
 const pollLikeStatus = async (
+  { only, nodes: goalNodes }: WaitGoal,
   app: App,
   context: CommandContext,
   limitMs?: number,
@@ -55,7 +56,8 @@ const pollLikeStatus = async (
   const limits = limitMs === undefined ? [] : [context.clock.timeout(Math.max(0, Math.round(limitMs)))];
   const stopped = AbortSignal.any([context.stopped, ...limits]);
   const onFault = (fault: string) => context.stderr.write(`plasmatop: ${fault}\n`);
-  const cluster = await pollUntilSettled(app.config(), app.connections, { ...context, stopped, onFault });
+  const options = { ...context, stopped, onFault, only: only && { service: only.name, nodes: goalNodes } };
+  const cluster = await pollUntilSettled(app.config(), app.connections, options);
   return stopped.aborted ? undefined : cluster;
 };
 
@@ -105,7 +107,7 @@ const waitFor = async (
   const needsConfirmation = goal.source === 'health' || isWholeBoot(goal);
   const remainingMs = (): number => (timeoutMs === 0 ? 0 : timeoutMs - (clock.monotonic() - startMs));
   const confirm = async (): Promise<boolean> => {
-    const settled = await pollLikeStatus(app, context, timeoutMs === 0 ? undefined : remainingMs());
+    const settled = await pollLikeStatus(goal, app, context, timeoutMs === 0 ? undefined : remainingMs());
     const conditions = settled ? conditionsOf(settled, goal) : [unreadCondition];
     for (const change of changesIn(conditions)) write(writer.change(change, clock.now()));
     missing = unmetOf(conditions);
