@@ -31,7 +31,7 @@ const LONG_WAIT_MS = 1000;
 export const RELATED_CHECKS = 'checks';
 
 /** The variant of an error that no work has followed. No other detector will confirm it, so it is never ignored either. */
-export const LONE_ERROR = 'lone-error';
+export const UNANSWERED_ERROR = 'unanswered-error';
 
 type Sign = Detection & { readonly variant: string; readonly sinceMs: number };
 
@@ -114,13 +114,13 @@ const newErrors = (cluster: ClusterHealth): readonly Sign[] =>
     });
 
 /** A quiet program may report a lasting fault only once, so this sign lasts until its log shows more work. */
-const loneErrors = (cluster: ClusterHealth): readonly Sign[] =>
+const errorsWithoutWork = (cluster: ClusterHealth): readonly Sign[] =>
   groupsOf(unansweredErrors(cluster), ({ instance }) => instance.service).map((group) => {
     const [{ instance, text }] = group;
     const nodes = listNames(group.map((error) => error.instance.node));
     return {
       subjects: group.map((error) => instanceSubject(error.instance)),
-      variant: LONE_ERROR,
+      variant: UNANSWERED_ERROR,
       summary: `${titleOf(instance, cluster)} has logged a new error on ${nodes}, and no work since.`,
       detail: text,
       sinceMs: Math.min(...group.map(({ atMs }) => atMs)),
@@ -201,7 +201,7 @@ export const firstSigns: Detector = {
   role: 'anomaly',
   isUnconfirmed: true,
   detect: (cluster) =>
-    [failedChecks, newErrors, loneErrors, unusualWaits, abandonedRequests, secondLeaders]
+    [failedChecks, newErrors, errorsWithoutWork, unusualWaits, abandonedRequests, secondLeaders]
       .flatMap((signsOf) => signsOf(cluster))
       .toSorted((one, other) => one.sinceMs - other.sinceMs)
       .map((sign) => ({ ...sign, impact: 'It is not known yet whether that lasts.' })),

@@ -7,7 +7,7 @@ import type { Cluster, ClusterHealth } from '../../model/cluster.ts';
 import type { Finding } from '../../model/finding.ts';
 import type { Incident } from '../../model/incident.ts';
 import type { Memory } from '../../model/memory-schema.ts';
-import { LONE_ERROR, RELATED_CHECKS } from '../detectors/first-signs.ts';
+import { RELATED_CHECKS, UNANSWERED_ERROR } from '../detectors/first-signs.ts';
 import { detectorOf } from '../detectors/list.ts';
 import { isSideIssue } from '../rank.ts';
 import { LATE_EFFECT_MS } from './leftovers.ts';
@@ -43,7 +43,7 @@ export const withFirstSign = (
     .filter((one) => !isLateEffect(one, incident))
     .find(
       ({ variant = '' }) =>
-        [RELATED_CHECKS, LONE_ERROR].includes(variant) ||
+        [RELATED_CHECKS, UNANSWERED_ERROR].includes(variant) ||
         Math.abs(cluster.atMs - (dismissedSigns?.[variant] ?? 0)) >= IGNORED_MS,
     );
   if (sign !== undefined) return { findings: [sign, ...findings], dismissedSigns };

@@ -2,6 +2,8 @@
 
 import { expect, test } from 'vitest';
 import { evidenceOfHeadline } from '../../../src/diagnose/clues/clues.ts';
+import { anomalyOf } from '../../../src/diagnose/summary/reported-verdict.ts';
+import type { Cluster } from '../../../src/model/cluster.ts';
 import type { LostSuccess } from '../../../src/model/lost-success.ts';
 import type { NodeResults } from '../../../src/model/observation.ts';
 import { topologyFromYaml } from './shop.ts';
@@ -28,7 +30,7 @@ const STOPPED: LostSuccess = { ...LINE, state: 'stopped', usual: { ...USUAL, per
 const errorOf = (text: string) => ({ ...LINE, text, priority: 3, perMinute: 60, isNew: true });
 
 /** Evaluates the cluster after these nodes have reported the same about their logs. */
-const evaluateWith = (result: Partial<NodeResults['logErrors']>, nodes = NODES) => {
+const evaluateWith = (result: Partial<NodeResults['logErrors']>, nodes = NODES, previous?: Cluster) => {
   const world = NODES.reduce(
     (before, node) =>
       withSnapshot(before, node, [makeUnit('worker', { invocation: 'present', activeEnterMs: 1 })]),
@@ -42,7 +44,7 @@ const evaluateWith = (result: Partial<NodeResults['logErrors']>, nodes = NODES) 
         { kind: 'logErrors', node, response: { errors: [], ...(nodes.includes(node) && result) } },
       ] as const,
   );
-  return evaluateWorld(withObservations(world, observations));
+  return evaluateWorld({ ...withObservations(world, observations), ...(previous && { previous }) });
 };
 
 test('a failure at any level is an outage if it has replaced the usual lines on every node', () => {
@@ -101,11 +103,11 @@ test('a new error of sshd is an anomaly only while it keeps ending connections',
   expect(evaluateWith({ newLines: [{ ...line, priority: 3 }] }).findings).toEqual([]);
 });
 
-const LONE_ERROR = { unit: 'worker.service', priority: 3, text: 'folder marker missing', count: 1 };
-const loneError = (atMs: number) => ({ newLines: [{ ...LONE_ERROR, atMs, unansweredMs: atMs }] });
+const ERROR_LINE = { unit: 'worker.service', priority: 3, text: 'folder marker missing', count: 1 };
+const unanswered = (atMs: number) => ({ newLines: [{ ...ERROR_LINE, atMs, unansweredMs: atMs }] });
 
 test('a single new error that no work has followed is an anomaly of a service without a health check', () => {
-  const { headline, findings } = evaluateWith(loneError(START_MS + 60_000), ['node02']);
+  const { headline, findings } = evaluateWith(unanswered(START_MS + 60_000), ['node02']);
   expect(headline).toMatchObject({
     verdict: 'ok',
     sentence: 'worker has logged a new error on node02, and no work since.',
@@ -114,6 +116,23 @@ test('a single new error that no work has followed is an anomaly of a service wi
 });
 
 test('such an error no longer counts after a command that may have repaired it', () => {
-  const result = { ...loneError(START_MS + 60_000), lastCommandMs: START_MS + 61_000 };
+  const result = { ...unanswered(START_MS + 60_000), lastCommandMs: START_MS + 61_000 };
   expect(evaluateWith(result).findings).toEqual([]);
+});
+
+test('such an error is reported although an earlier one was followed by no fault', () => {
+  const previous = evaluateWith(unanswered(START_MS + 60_000), ['node02']);
+  const afterEnd = evaluateWith({}, [], previous);
+  expect(afterEnd.findings).toEqual([]);
+  expect(evaluateWith(unanswered(START_MS + 70_000), ['node02'], afterEnd).findings).toMatchObject([
+    { role: 'anomaly' },
+  ]);
+});
+
+test('each instance with such an error has an anomaly, also while the header reports another problem', () => {
+  const cluster = { ...evaluateWith(unanswered(START_MS + 60_000), ['node02']), findings: [] };
+  expect(NODES.map((node) => anomalyOf(cluster, { id: `worker@${node}` }))).toEqual([
+    undefined,
+    ERROR_LINE.text,
+  ]);
 });

@@ -5,7 +5,7 @@
 
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { probeTargetOf } from '../../../../src/discovery/chosen-check.ts';
-import { systemClock } from '../../../../src/lib/clock.ts';
+import { type Clock, systemClock } from '../../../../src/lib/clock.ts';
 import { createProber } from '../../../../src/observe/checks/prober.ts';
 import { RENEW_MS } from '../../../../src/observe/checks/renewal.ts';
 import { createKnownCertificates } from '../../../../src/observe/poll/known-certificates.ts';
@@ -101,6 +101,14 @@ describe.skipIf(missingToolReason('ss') !== undefined)('a plain TCP check', () =
   });
 });
 
+const knownCertificatesOn = (clock: Clock) =>
+  createKnownCertificates({
+    clock,
+    openStore: () => ({ save: () => undefined }),
+    serviceOf: () => undefined,
+    unchangedMs: () => undefined,
+  });
+
 it.skipIf(missingToolReason('ss') !== undefined)(
   'an expired server that wants a client certificate fails each poll, but gets one handshake a minute',
   async () => {
@@ -116,12 +124,7 @@ it.skipIf(missingToolReason('ss') !== undefined)(
     const clock = { ...systemClock, now: () => nowMs };
     const prober = createProber({ tls: { insecure: false }, timeoutMs: 30_000, clock, random: Math.random });
     const handshake = vi.fn(prober.probe);
-    const certificates = createKnownCertificates({
-      clock,
-      openStore: () => ({ save: () => undefined }),
-      serviceOf: () => undefined,
-      unchangedMs: () => undefined,
-    });
+    const certificates = knownCertificatesOn(clock);
     const options = { probe: handshake, connection: () => connection, intervalMs: 2000, clock, certificates };
     const probe = withPassivePortChecks(options);
     const check = { id: 'tls', kind: 'tcp', port, tls: true, onlyDates: true } as const;
@@ -134,3 +137,31 @@ it.skipIf(missingToolReason('ss') !== undefined)(
     expect(handshake).toHaveBeenCalledTimes(2);
   },
 );
+
+it('a mail server gets no STARTTLS conversation at each poll, also if its node does not list its ports', async () => {
+  const servers = createServers();
+  onTestFinished(() => servers.closeAll());
+  let conversations = 0;
+  const { port } = await servers.tcp((socket) => {
+    conversations += 1;
+    socket.write('220 mail ESMTP\r\n');
+    socket.on('data', (request) =>
+      String(request).startsWith('QUIT') ? socket.end() : socket.write('250 mail\r\n'),
+    );
+  });
+  let nowMs = Date.now();
+  const clock = { ...systemClock, now: () => nowMs };
+  const prober = createProber({ tls: { insecure: false }, timeoutMs: 30_000, clock, random: Math.random });
+  const certificates = knownCertificatesOn(clock);
+  const probe = withPassivePortChecks({
+    probe: prober.probe,
+    connection: () => undefined,
+    intervalMs: 2000,
+    clock,
+    certificates,
+  });
+  const check = { id: 'tls', kind: 'tcp', port, tls: true, starttls: 'smtp', onlyDates: true } as const;
+  const target = probeTargetOf('postfix', { node: 'node01', host: '127.0.0.1' }, check);
+  for (let polls = 0; polls < 5; polls += 1, nowMs += 2000) await probe(target, new AbortController().signal);
+  expect(conversations).toBe(1);
+});
