@@ -118,7 +118,10 @@ const siteEndpoints = (search: CertificateSearch, { port, members }: Endpoint): 
   const sites = members.flatMap((member) =>
     tlsSitesAt(search.service, findingsOf(search, member), port)
       .filter(({ names }) => !names.some((name) => checkedNames.includes(name)))
-      .flatMap(({ names: [name], address }) => (name === undefined ? [] : { name, address, member })),
+      .flatMap(({ names, coveredName, address }) => {
+        const name = names[0] ?? coveredName;
+        return name === undefined ? [] : { name, address, member };
+      }),
   );
   return [...Map.groupBy(sites, ({ name }) => name)].map(([site, group]) => ({
     port,

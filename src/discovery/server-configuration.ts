@@ -6,6 +6,7 @@ import { isContainer } from '../model/containers.ts';
 import { isLoaded, isRunning } from '../model/unit-state.ts';
 import type { NodeShell } from '../observe/collect/shell.ts';
 import { readConfiguration } from '../observe/servers/read-configuration.ts';
+import type { Site } from '../observe/servers/types.ts';
 import type { DraftService } from './draft.ts';
 import type { FoundUnit } from './found-unit.ts';
 import type { NodeFindings } from './node-findings.ts';
@@ -15,6 +16,18 @@ import type { NodeFindings } from './node-findings.ts';
  */
 export const isSiteName = (name: string): boolean =>
   name.length <= 63 && HOST_NAME.test(name) && /^[a-z0-9].*\.[a-z][a-z0-9-]*$/u.test(name);
+
+/** nginx also writes `*.example.com` as `.example.com`. */
+const WILDCARD = /^\*?\./u;
+
+/** Leaves a site with the names that a client can request. */
+export const withRequestableNames = (site: Site): Site => {
+  const coveredName = site.names
+    .filter((name) => WILDCARD.test(name))
+    .map((name) => name.replace(WILDCARD, 'plasmatop.'))
+    .find(isSiteName);
+  return { ...site, names: site.names.filter(isSiteName), ...(coveredName && { coveredName }) };
+};
 
 const withConfiguration = async (shell: NodeShell, unit: FoundUnit): Promise<FoundUnit> => {
   const syntax =
@@ -26,7 +39,7 @@ const withConfiguration = async (shell: NodeShell, unit: FoundUnit): Promise<Fou
     syntax && (await readConfiguration(shell, syntax, unit.unit, { startedMs })).configuration;
   if (configuration === undefined) return unit;
   const { upstreams, problems, listeners, upstreamGroups } = configuration;
-  const sites = configuration.sites.map((site) => ({ ...site, names: site.names.filter(isSiteName) }));
+  const sites = configuration.sites.map(withRequestableNames);
   return {
     ...unit,
     configuration: {

@@ -9,6 +9,8 @@ export type Syntax = LogSyntax | 'caddy';
 export type Site = {
   /** In lower case. A name may have a wildcard. */
   readonly names: readonly string[];
+  /** A name that one of its wildcards covers. Only a handshake uses it, to get the site's certificate. */
+  readonly coveredName?: string;
   readonly port: number;
   readonly isTls: boolean;
   readonly address?: string;

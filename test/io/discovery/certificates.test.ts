@@ -11,6 +11,7 @@ import { probeTargetOf } from '../../../src/discovery/chosen-check.ts';
 import { type DraftService, draftOf } from '../../../src/discovery/draft.ts';
 import { PortProtocols } from '../../../src/discovery/port-protocols.ts';
 import { skipRejected } from '../../../src/discovery/rejections.ts';
+import { withRequestableNames } from '../../../src/discovery/server-configuration.ts';
 import { systemClock } from '../../../src/lib/clock.ts';
 import { createProber, type Prober } from '../../../src/observe/checks/prober.ts';
 import type { Site } from '../../../src/observe/servers/types.ts';
@@ -115,3 +116,24 @@ it('reads the certificate of each site on a port, but not a stale default one', 
     ['dates', 'b.example', 'tls-expired'],
   ]);
 });
+
+it.each(['*.shop.example', '.shop.example'])(
+  'reads the certificate of a site that is named only %s',
+  async (name) => {
+    const wildcard = createSecureContext(await ca.issue({ names: ['*.shop.example'], ...EXPIRED }));
+    const { port } = await servers.tls(
+      {
+        ...(await ca.issue()),
+        SNICallback: (requested, done) =>
+          done(null, requested.endsWith('.shop.example') ? wildcard : undefined),
+      },
+      (socket) => socket.resume(),
+    );
+    const site = withRequestableNames({ names: [name], port, isTls: true });
+    expect(await chooseAndPoll([port], [site])).toContainEqual([
+      'dates',
+      'plasmatop.shop.example',
+      'tls-expired',
+    ]);
+  },
+);
