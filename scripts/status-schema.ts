@@ -858,11 +858,17 @@ const nodeState = z.strictObject({
         }),
         z.strictObject({
           kind: z.literal('array').describe('`array`: a software RAID array is degraded or does not run.'),
-          name: z.string().describe('This is the name of the array in /proc/mdstat.'),
+          name: z
+            .string()
+            .describe('This is the name of the array or pool, or the UUID of a btrfs file system.'),
+          system: z
+            .enum(['zfs', 'btrfs'])
+            .optional()
+            .describe('`zfs` or `btrfs`. The field is absent for an array of /proc/mdstat.'),
           state: z
-            .enum(['active', 'inactive', 'broken'])
+            .enum(['active', 'degraded', 'inactive', 'broken'])
             .describe(
-              '`active`: the array runs. `inactive`: it is assembled, but not started. `broken`: too many of its disks have failed.',
+              '`active`: the array runs. `degraded`: a ZFS pool runs with a faulty disk. `inactive`: it is assembled, but not started. `broken`: too many of its disks have failed.',
             ),
           members: z
             .strictObject({
@@ -870,7 +876,9 @@ const nodeState = z.strictObject({
               working: z.number().describe('This many disks are in sync.'),
             })
             .optional()
-            .describe('The field is absent if the array is inactive, or its level has no redundancy.'),
+            .describe(
+              'The field is absent for ZFS, and if the array is inactive or its level has no redundancy.',
+            ),
           failedMembers: z.array(z.string()).optional().describe('These disks of the array have failed.'),
           rebuiltPercent: z.number().optional().describe('A running rebuild has got this far, in per cent.'),
         }),

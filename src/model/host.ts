@@ -24,16 +24,20 @@ export type FileSystem = Shape<typeof fileSystemSchema>;
 
 const raidArraySchema = z.object({
   name: z.string(),
-  /** `inactive`: assembled, but not started. `broken`: too many members have failed. */
-  state: z.enum(['active', 'inactive', 'broken']),
+  /** Absent for an array of /proc/mdstat. */
+  system: z.enum(['zfs', 'btrfs']).optional(),
+  /** `degraded`: as ZFS says it. `inactive`: assembled, but not started. `broken`: too many members have failed. */
+  state: z.enum(['active', 'degraded', 'inactive', 'broken']),
   /** Absent for a level without redundancy, and for an inactive array. */
   members: z.object({ expected: number, working: number }).optional(),
   failedMembers: z.array(z.string()).optional(),
   /** Present while a member is rebuilt. */
   rebuiltPercent: optionalNumber,
 });
-/** A software RAID array of the kernel. */
+/** A software RAID array of the kernel, a ZFS pool or a btrfs file system. */
 export type RaidArray = Shape<typeof raidArraySchema>;
+
+export const isArrayUsable = ({ state }: RaidArray): boolean => state === 'active' || state === 'degraded';
 
 export const hostSchema = z.object({
   atMs: number,

@@ -3,7 +3,7 @@
 import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
 import { groupsOf } from '../../model/collections.ts';
 import { nodeSubject } from '../../model/finding.ts';
-import type { ArrayFault, MountFault } from '../../model/host.ts';
+import { type ArrayFault, isArrayUsable, type MountFault } from '../../model/host.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { instancesOn } from '../../model/lookup.ts';
 import { isWithin } from '../../model/mounts.ts';
@@ -83,14 +83,12 @@ export const failedMount: Detector = {
   },
 };
 
-const arrayTexts = ({
-  name,
-  state,
-  members,
-  rebuiltPercent,
-}: ArrayFault): Pick<Detection, 'impact' | 'advice'> => {
-  const inspection = `mdadm --detail /dev/${name}`;
-  if (state !== 'active')
+const INSPECTIONS = { md: 'mdadm --detail /dev/', zfs: 'zpool status ', btrfs: 'btrfs filesystem show ' };
+
+const arrayTexts = (fault: ArrayFault): Pick<Detection, 'impact' | 'advice'> => {
+  const { name, system = 'md', members, rebuiltPercent } = fault;
+  const inspection = `${INSPECTIONS[system]}${name}`;
+  if (!isArrayUsable(fault))
     return {
       impact: 'The data on that array cannot be used.',
       advice: ({ nodes }) => `find the missing disks of ${name} on ${nodes} (${inspection})`,
@@ -113,23 +111,23 @@ const arrayTexts = ({
 export const degradedArray: Detector = {
   kind: 'array-degraded',
   title: 'RAID array degraded',
-  condition: 'An array in `/proc/mdstat` lacks a disk, has a failed one, or is inactive.',
+  condition:
+    'An array in `/proc/mdstat` lacks a disk, has a failed one, or is inactive, a ZFS pool is not online, or btrfs misses a disk.',
   detect: ({ nodes }) =>
     [...nodes.values()].flatMap(({ name: node, hostFaults }): Detection | [] => {
       const [fault, ...others] = hostFaults
         .filter((one) => one.kind === 'array')
-        .toSorted((a, b) => Number(a.state === 'active') - Number(b.state === 'active'));
+        .toSorted((a, b) => Number(isArrayUsable(a)) - Number(isArrayUsable(b)));
       if (fault === undefined) return [];
       const detail = arrayDetailText(fault);
       const more = others.length > 0 ? ` Also affected: ${listNames(others.map(({ name }) => name))}.` : '';
-      const isWorking = fault.state === 'active';
       return {
         ...arrayTexts(fault),
         subjects: [nodeSubject(node)],
         why: arrayStateText(fault),
         summary: `${arrayStateText(fault)} on ${node}${detail && `: ${detail}`}.${more}`,
         // An array may stay degraded for days, and must neither hide nor explain an outage meanwhile.
-        ...(isWorking && { priority: 'minor', isHarmlessToOthers: true }),
+        ...(isArrayUsable(fault) && { priority: 'minor', isHarmlessToOthers: true }),
       };
     }),
 };

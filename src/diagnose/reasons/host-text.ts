@@ -23,11 +23,14 @@ export const clockOffsetFromConsoleText = (ms: number): string =>
 
 const DISK_TEXTS = { full: 'is full', 'no-inodes': 'has no inodes left', 'read-only': 'is read-only' };
 
+const ARRAY_TITLES = { md: 'RAID array', zfs: 'ZFS pool', btrfs: 'btrfs file system' };
+
 /** "RAID array md0 is degraded", without the details that change during a repair. */
-export const arrayStateText = ({ name, state, members }: ArrayFault): string => {
-  if (state !== 'active') return `RAID array ${name} is ${state}`;
+export const arrayStateText = ({ name, system, state, members }: ArrayFault): string => {
+  const title = `${ARRAY_TITLES[system ?? 'md']} ${name}`;
+  if (state !== 'active') return `${title} is ${state}`;
   const isDegraded = members !== undefined && members.working < members.expected;
-  return `RAID array ${name} ${isDegraded ? 'is degraded' : 'has a failed disk'}`;
+  return `${title} ${isDegraded ? 'is degraded' : 'has a failed disk'}`;
 };
 
 /** "1 of 2 disks in sync, sdb1 failed, 12% rebuilt"; empty for an inactive array. */

@@ -12,6 +12,7 @@ import { type Command, capturesIn, marker, splitAtMarkers } from '../collect/par
 import { arraysIn, MDSTAT_FILE, MDSTAT_TERMS } from './arrays.ts';
 import { type DiskCommand, HANG_S } from './disk-commands.ts';
 import { FSTAB_COMMANDS, MOUNT_TERMS, type Mount, mountsIn, PATH_CHARS } from './mount-table.ts';
+import { POOLS_COMMAND, poolsIn } from './pools.ts';
 
 /** The parts of the output. The parts about disks repeat for each command, so `parseParts` cannot split them. */
 const PARTS = [
@@ -83,6 +84,7 @@ export const hostCommand = (
       ...['/proc/pressure/cpu', '/proc/pressure/memory', '/proc/pressure/io', '/proc/vmstat'],
       ...[SHUTDOWN_FILE, MDSTAT_FILE],
     ],
+    POOLS_COMMAND,
     ...diskCommands(commands),
     ['echo', marker('mounts')],
     // Read-only mounts are included, because they may be full by design.
@@ -317,7 +319,7 @@ export const hostPartsIn = (stdout: string): LinesOfPart => {
 export const parseHost = (stdout: string, atMs: number, receivedMs: number): HostFacts => {
   const linesOfPart = hostPartsIn(stdout);
   const head = linesOfPart('begin') ?? [];
-  const arrays = arraysIn(head);
+  const arrays = [...arraysIn(head), ...poolsIn(head)];
   const failedUnits = linesOfPart('failed')?.flatMap((line) => FAILED_UNIT_LINE.exec(line)?.[1] ?? []);
   const changedUnits = changedUnitsIn(linesOfPart('files') ?? []);
   // Of several mounts at one place, the last one counts.

@@ -11,10 +11,10 @@ const size = (rest: string): string => `      976630464 blocks super ${rest}`;
 const progress = (action: string, percent: string): string =>
   `      [==>..................]  ${action} =${percent}% (123055424/976630464) finish=71.2min speed=199680K/sec`;
 
-const clusterWith = (lines: readonly string[]) => {
+const clusterWith = (lines: readonly string[], poolLines: readonly string[] = []) => {
   const world = afterPolls(worldWithNodes(3), 3);
   const stdout = ['Personalities : [raid1] ', ...lines].map((line) => `/proc/mdstat:${line}\n`).join('');
-  const host = parseHost(stdout, world.nowMs, world.nowMs);
+  const host = parseHost(stdout + poolLines.join('\n'), world.nowMs, world.nowMs);
   return evaluateWorld(withObservations(world, [{ kind: 'host', node: 'node02', host }]));
 };
 
@@ -76,4 +76,26 @@ it.each([
   expect(statusSchema.parse(JSON.parse(statusJson(cluster))).nodes[1]?.hostFaults).toMatchObject([
     { kind: 'array' },
   ]);
+});
+
+const UUID = '0b7e5c1a-9d43-4f0e-8a55-2f6d1c3b7e90';
+const zfs = (state: string): readonly string[] => [`/proc/spl/kstat/zfs/tank/state:${state}`];
+const btrfs = (...missing: readonly number[]): readonly string[] =>
+  missing.map((value, index) => `/sys/fs/btrfs/${UUID}/devinfo/${index + 1}/missing:${value}`);
+
+it.each([
+  [[...zfs('ONLINE'), ...btrfs(0, 0)], []],
+  [zfs('TRANSITIONING'), []],
+  [
+    zfs('DEGRADED'),
+    [{ summary: 'ZFS pool tank is degraded on node02.', impact: expect.stringMatching(/another disk/u) }],
+  ],
+  [
+    zfs('SUSPENDED'),
+    [{ summary: 'ZFS pool tank is broken on node02.', impact: expect.stringMatching(/cannot be used/u) }],
+  ],
+  [btrfs(0, 1), [{ summary: `btrfs file system ${UUID} is degraded on node02: 1 of 2 disks in sync.` }]],
+])('judges the pools in %j', (lines, causes) => {
+  const cluster = clusterWith([], lines);
+  expect(cluster.causes).toMatchObject(causes);
 });
