@@ -7,7 +7,7 @@
 import { pick } from '../model/collections.ts';
 import type { Suspicion } from '../model/focus.ts';
 import { isUnusual, NEW_NORMAL_MS } from './baseline.ts';
-import { type FlowReading, LONG_WAIT_MS } from './flows.ts';
+import type { FlowReading } from './flows.ts';
 
 /** The usual levels are learned during this much time without a sign of slowness, ms. */
 const LEARNING_MS = 30_000;
@@ -78,15 +78,6 @@ const isUsual = ({ usual }: FlowHistory, measurement: FlowReading, nowMs: number
   return !exceeds(measurement, updatedLevel);
 };
 
-/**
- * A single connection may be idle if its flow usually has one that seems to wait. Its client may expect no answer, as
- * with Memcached's `noreply`. The duration then tells only how long the connection has not been used.
- */
-const withUsualIdling = ({ usual }: FlowHistory, measurement: FlowReading): FlowReading =>
-  measurement.samples.length === 1 && (usual.get(keyOf(measurement))?.ms ?? 0) >= LONG_WAIT_MS
-    ? { ...measurement, mayBeIdle: true }
-    : measurement;
-
 const extendEpisode = (
   previous: Episode | undefined,
   { samples, mayBeIdle, ...flow }: FlowReading,
@@ -133,7 +124,7 @@ export const addReading = (
   for (const measurement of largestFirst.slice(0, MAX_FLOWS)) {
     if (!isLearning && isUsual(history, measurement, nowMs)) continue;
     const key = keyOf(measurement);
-    const episode = extendEpisode(episodes.get(key), withUsualIdling(history, measurement), nowMs);
+    const episode = extendEpisode(episodes.get(key), measurement, nowMs);
     episodes.set(key, episode);
     const isNewNormal = suspicion !== 'harmful' && nowMs - episode.sinceMs > NEW_NORMAL_MS.harmlessWait;
     if (isLearning || isNewNormal)

@@ -16,7 +16,7 @@ import type { Flow } from '../model/traffic.ts';
 /** A request that is open or was answered after this long counts as a wait, ms. */
 const WAIT_MS = 300;
 /** The same for a connection whose timers are ambiguous, and for a client that has given up, ms. */
-export const LONG_WAIT_MS = 1000;
+const LONG_WAIT_MS = 1000;
 /** A delayed ACK comes within this time, and the response to a TCP keepalive never does, ms. */
 const DELAYED_ACK_MS = 500;
 /** Data that is sent this soon after other data has arrived is a reaction to it, ms. A timer's tick lasts up to 10 ms. */
@@ -39,6 +39,8 @@ const MIN_OUTSIDE_CLIENTS = 3;
 const LOST_SHARE = 0.05;
 /** Fewer connections than this are an ordinary pool. */
 const MANY_CONNECTIONS = 6;
+/** The timers are coarse, so among this many connections, one that is idle now and then seems to wait. */
+const LARGE_POOL = 20;
 
 /** What one reading shows about a flow. */
 export type FlowReading = Flow & {
@@ -206,7 +208,9 @@ export const measureFlows = (connections: readonly TcpConnection[]): readonly Fl
       const [first] = flow;
       const hasProgress = flow.some(hasPromptResponse);
       const mayBeIdle =
-        samples.length === 1 && flow.some((one) => measure(one) !== undefined && mayHaveAcknowledged(one));
+        samples.length === 1 &&
+        (flow.length >= LARGE_POOL ||
+          flow.some((one) => measure(one) !== undefined && mayHaveAcknowledged(one)));
       return {
         kind,
         unit: first.unit,

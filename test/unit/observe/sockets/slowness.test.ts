@@ -79,6 +79,17 @@ describe('a client whose last data has no answer', () => {
     expect(measure(lines)).toMatchObject([{ kind: 'wait', mayBeIdle: false }]);
   });
 
+  it.each([
+    [8, false],
+    [60, true],
+  ])('has %i idle connections beside it, and may be idle too: %s', (count, mayBeIdle) => {
+    const idle = Array.from({ length: count }, (_, index) =>
+      client('data_segs_in:3 lastsnd:21600 lastrcv:21600 lastack:21600', 41_000 + index),
+    );
+    const lines = [...client('data_segs_in:3 lastsnd:21600 lastrcv:21600 lastack:21596'), ...idle.flat()];
+    expect(measure(lines).filter(({ kind }) => kind === 'wait')).toMatchObject([{ mayBeIdle }]);
+  });
+
   it('has a definite wait that excludes the readings in which it may have been idle', () => {
     const history = newFlowHistory();
     const add = (ms: number, mayBeIdle: boolean, nowMs: number) => {
@@ -88,21 +99,6 @@ describe('a client whose last data has no answer', () => {
     add(350, false, 0);
     expect(add(4140, true, 5000)).toMatchObject([{ ms: 4140, definiteMs: 350 }]);
   });
-
-  it.each([
-    [1, 0],
-    [2, 21_600],
-  ])(
-    'whose requests often have no answer, and that has %i such connections, waits for %i ms',
-    (count, ms) => {
-      const history = newFlowHistory();
-      const add = (samples: readonly { id: string; ms: number }[], nowMs: number) =>
-        addReading(history, [{ unit: 'app', host: '', port: 11_211, kind: 'wait', samples }], 'none', nowMs);
-      for (const nowMs of [0, 16_000, 32_000]) add([{ id: `a#${nowMs}`, ms: 5000 }], nowMs);
-      const samples = Array.from({ length: count }, (_, index) => ({ id: `b#${index}`, ms: 21_600 }));
-      expect(add(samples, 60_000)).toMatchObject([{ ms: 21_600, definiteMs: ms }]);
-    },
-  );
 });
 
 it('omits the addresses of external clients when it reports a slow network path', () => {
