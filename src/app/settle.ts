@@ -50,12 +50,12 @@ export type SettleOptions = {
   readonly onFault: (fault: string) => void;
   /** Called as soon as a check fails, or a cause is known. */
   readonly onProblem?: () => void;
-  /** Reads only these nodes, and polls only this service's checks there. All else stays unknown. */
-  readonly only?: { readonly service: ServiceName; readonly nodes: readonly NodeName[] };
+  /** Polls only this service, on all its nodes, because a member is judged by the others. All else stays unknown. */
+  readonly only?: ServiceName | undefined;
 };
 
-/** Returns the functions for checks that may need ssh. `ensureLogin` logs in to all nodes at its first call. */
-const withLogin = (connections: SshPool | undefined, stopped: AbortSignal) => {
+/** Returns the functions for checks that may need ssh. `ensureLogin` logs in to the nodes at its first call. */
+const withLogin = (connections: SshPool | undefined, nodes: readonly NodeName[], stopped: AbortSignal) => {
   let login: Promise<unknown> | undefined;
   const ensureLogin = (): Promise<unknown> | undefined => {
     if (stopped.aborted) return undefined;
@@ -63,7 +63,10 @@ const withLogin = (connections: SshPool | undefined, stopped: AbortSignal) => {
     // an error. Closing the pool ends them.
     login ??=
       connections &&
-      Promise.race([connections.preflight({ interactive: false, write: () => {} }), untilAborted(stopped)]);
+      Promise.race([
+        connections.preflight({ interactive: false, write: () => {}, nodes }),
+        untilAborted(stopped),
+      ]);
     return login;
   };
   /** Repeats a check that failed before the login: behind a jump host, ssh may have to carry the check. */
@@ -143,6 +146,7 @@ type PollRun = {
   readonly config: Config;
   readonly context: SettleOptions;
   readonly targets: readonly CheckTarget[];
+  readonly polledNodes: readonly NodeName[];
   readonly watch: Watch;
   readonly evaluator: ReturnType<typeof createEvaluator>;
   /** Takes the first snapshot of a node. Later calls only wait for it. */
@@ -279,12 +283,11 @@ const readEvidence = async ({ watch: { tasks, poller }, evaluator }: PollRun): P
 const settle = async (run: PollRun): Promise<Cluster> => {
   const { config, context, watch, evaluator } = run;
   const { pendingObservations, evaluatePending } = evaluator;
-  const { only } = context;
   const checks = createCheckRounds(run).confirmChecks();
   await Promise.all([
     checks.then((passedChecks) => pollChecksAgain(run, passedChecks)),
     ...watch.nodes
-      .filter(({ node }) => only?.nodes.includes(node.name) ?? true)
+      .filter(({ node }) => run.polledNodes.includes(node.name))
       .map(({ node }) => pollNode(run, node.name, checks)),
   ]);
   await watch.poller.whenIdle();
@@ -293,7 +296,7 @@ const settle = async (run: PollRun): Promise<Cluster> => {
   await Promise.all([pollUndecidedGroups(run), watch.tasks.readMemoryUsage(context.stopped)]);
   if (pendingObservations.length > 0) evaluatePending();
   await pollFirstSigns(run);
-  if (!context.stopped.aborted && !only) saveServiceHistory(config, evaluator.cluster().services);
+  if (!context.stopped.aborted && !context.only) saveServiceHistory(config, evaluator.cluster().services);
   return readEvidence(run);
 };
 
@@ -306,11 +309,11 @@ export const pollUntilSettled = async (
   const { clock, random, stopped, only } = context;
   const { createProber } = context.network ?? (await import('../observe/checks/prober.ts'));
   const allTargets = expectedTargets(config.topology, config.inventory).map(withoutInterval);
-  const targets = allTargets.filter(
-    ({ service, node, members }) =>
-      !only || (service === only.service && (members !== undefined || only.nodes.includes(node))),
+  const targets = allTargets.filter((target) => !only || (target.members?.[0] ?? target).service === only);
+  const polledNodes = config.inventory.nodes.flatMap(({ name, services }) =>
+    !only || services.includes(only) ? name : [],
   );
-  const { ensureLogin, probeAfterLogin } = withLogin(connections, stopped);
+  const { ensureLogin, probeAfterLogin } = withLogin(connections, polledNodes, stopped);
   // A check over ssh would otherwise use up its time with the login.
   if (targets.some(({ via }) => via === 'ssh')) await ensureLogin();
 
@@ -353,7 +356,7 @@ export const pollUntilSettled = async (
   stopped.addEventListener('abort', stop, { once: true });
   try {
     if (!stopped.aborted) watch.poller.start();
-    return await settle({ config, context, targets, watch, evaluator, firstSnapshot, results });
+    return await settle({ config, context, targets, polledNodes, watch, evaluator, firstSnapshot, results });
   } finally {
     stopped.removeEventListener('abort', stop);
     await watch.poller.stop();

@@ -56,11 +56,11 @@ describe('while the header shows an anomaly in place of "healthy"', () => {
   });
 });
 
-it('wait for one service on one node is not held up by another node that does not answer', async () => {
+it('wait for one service is not held up by another one that does not answer', async () => {
   const simulation = simulate();
   await simulation.clock.advance(60_000);
-  simulation.world.inject({ kind: 'vanish', node: 'node03' });
-  expect(await simulation.run('wait', '--for', 'flaredb@node01', '--timeout', '4s')).toMatchObject({
+  simulation.world.inject({ kind: 'slow', node: 'node03', service: 'k8shost', delayMs: 60_000 });
+  expect(await simulation.run('wait', '--for', 'flaredb', '--timeout', '4s')).toMatchObject({
     exitCode: 0,
   });
 });

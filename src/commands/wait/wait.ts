@@ -48,7 +48,7 @@ const unreadCondition: Condition = {
 
 /** Polls what the goal covers as `status` does. Resolves with undefined if a signal or the time limit has ended that. */
 const pollLikeStatus = async (
-  { only, nodes: goalNodes }: WaitGoal,
+  { only }: WaitGoal,
   app: App,
   context: CommandContext,
   limitMs?: number,
@@ -56,7 +56,7 @@ const pollLikeStatus = async (
   const limits = limitMs === undefined ? [] : [context.clock.timeout(Math.max(0, Math.round(limitMs)))];
   const stopped = AbortSignal.any([context.stopped, ...limits]);
   const onFault = (fault: string) => context.stderr.write(`plasmatop: ${fault}\n`);
-  const options = { ...context, stopped, onFault, only: only && { service: only.name, nodes: goalNodes } };
+  const options = { ...context, stopped, onFault, only: only?.name };
   const cluster = await pollUntilSettled(app.config(), app.connections, options);
   return stopped.aborted ? undefined : cluster;
 };

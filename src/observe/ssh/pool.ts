@@ -69,6 +69,8 @@ export type Preflight = {
   /** True when ssh can use the terminal to ask for a password or to confirm a host key. */
   readonly interactive: boolean;
   readonly write: (line: string) => void;
+  /** The default is all nodes. */
+  readonly nodes?: readonly NodeName[];
   /** Total limit for the logins without prompts, ms. If it is absent, slow logins get the time that they need. */
   readonly timeoutMs?: number;
   /** Cancels the running attempts and all remaining prompts. */
@@ -82,7 +84,7 @@ export type SshPool = {
   readonly states: () => ReadonlyMap<NodeName, SshState>;
   /** True if every login was refused, and none will be retried until the operator asks for it. */
   readonly hasGivenUp: () => boolean;
-  /** Connects to every node. Then prompts, one node at a time, for passwords and for unknown host keys. */
+  /** Connects to the nodes. Then prompts, one node at a time, for passwords and for unknown host keys. */
   readonly preflight: (options: Preflight) => Promise<ReadonlyMap<NodeName, SshState>>;
   /**
    * Tries to log in without prompts, for at most `timeoutMs`, and resolves with true if `preflight` may have to prompt.
@@ -267,11 +269,12 @@ export const createSshPool = ({ nodes, ssh, runtimeDir, clock, onState }: SshPoo
       remoteConnections.size > 0 &&
       localConnections.size === 0 &&
       logins().every((one) => one.hasGivenUp() || isOpenJump(one)),
-    preflight: async ({ interactive, write, timeoutMs, signal }) => {
+    preflight: async ({ interactive, write, timeoutMs, signal, nodes: names }) => {
       await untilAborted(signal, async () => {
         const ready = ({ login }: ManagedSshConnection) =>
           timeoutMs ? waitAtMost(login.ready(), timeoutMs, signal) : login.readyWithin(PREFLIGHT_MS, signal);
-        await Promise.all([...remoteConnections.values()].map(ready));
+        const wanted = [...remoteConnections].filter(([name]) => names?.includes(name) ?? true);
+        await Promise.all(wanted.map(([, connection]) => ready(connection)));
         if (interactive) await promptOperator({ onLine: write, signal }, needsOperator);
       });
       return states();
