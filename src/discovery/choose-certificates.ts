@@ -116,12 +116,15 @@ const portEndpoints = (search: CertificateSearch): readonly Endpoint[] => {
 const siteEndpoints = (search: CertificateSearch, { port, members }: Endpoint): readonly Endpoint[] => {
   const checkedNames = checksAt(search, port).flatMap(({ site }) => site ?? []);
   const sites = members.flatMap((member) =>
-    tlsSitesAt(search.service, findingsOf(search, member), port)
-      .filter(({ names }) => !names.some((name) => checkedNames.includes(name)))
-      .flatMap(({ names, coveredName, address }) => {
-        const name = names[0] ?? coveredName;
-        return name === undefined ? [] : { name, address, member };
-      }),
+    tlsSitesAt(search.service, findingsOf(search, member), port).flatMap(
+      ({ names, coveredName, address }) => {
+        const isChecked = names.some((name) => checkedNames.includes(name));
+        // Caddy has a separate certificate for a wildcard.
+        return [isChecked ? undefined : names[0], coveredName].flatMap((name) =>
+          name ? { name, address, member } : [],
+        );
+      },
+    ),
   );
   return [...Map.groupBy(sites, ({ name }) => name)].map(([site, group]) => ({
     port,

@@ -45,10 +45,10 @@ export type LoggedEnd = { readonly endMs: number; readonly isClean: boolean };
 const END_OF_RUN = /: (?:(?<success>Deactivated successfully|Succeeded)\.$|Failed with result ')/u;
 
 /** A program that handles a signal usually says so, and then exits with 0. */
-const NAMES_SIGNAL = /\bSIG(?:TERM|INT|HUP|QUIT)\b|\bsignal\b|^Terminated$/iu;
+const NAMES_SIGNAL = /\bSIG(?:TERM|INT|QUIT)\b|\bsignal:? \(?(?:15|term(?:inated)?)\b|^Terminated$/iu;
 
-/** The time that a program may take from such a line to its end, ms. */
-const SHUTDOWN_MS = 3000;
+/** systemd's default limit for a stop. A line in the first `MIN_WORK_MS` of a run only announces a handler, ms. */
+const SHUTDOWN_MS = 90_000;
 
 /** The ends in `lines`, which are systemd's own, oldest first. `allLines` also has those of the program. */
 export const loggedEnds = (
@@ -57,8 +57,8 @@ export const loggedEnds = (
   allLines: readonly LogLine[],
 ): readonly LoggedEnd[] => {
   const signals = allLines.filter(({ from, text }) => from !== 'systemd' && NAMES_SIGNAL.test(text));
-  const followsSignal = (endMs: number): boolean =>
-    signals.some(({ atMs }) => atMs <= endMs && endMs - atMs < SHUTDOWN_MS);
+  const followsSignal = (endMs: number, runMs: number): boolean =>
+    signals.some(({ atMs }) => atMs <= endMs && endMs - atMs < Math.min(SHUTDOWN_MS, runMs - MIN_WORK_MS));
   // The start of the first run may be older than the lines.
   const usualRunMs = unit.exitsCleanly ? Infinity : (unit.crashes?.gapMs ?? 0) - (unit.restartMs ?? 0);
   const ends: LoggedEnd[] = [];
@@ -67,8 +67,8 @@ export const loggedEnds = (
     if (text.startsWith('Started ')) startMs = monotonicMs;
     const end = END_OF_RUN.exec(text);
     if (end === null || monotonicMs === undefined) continue;
-    const isSuccess = end.groups?.success !== undefined && !followsSignal(atMs);
     const runMs = startMs === undefined ? usualRunMs : monotonicMs - startMs;
+    const isSuccess = end.groups?.success !== undefined && !followsSignal(atMs, runMs);
     // A success of unknown length is no evidence either way.
     if (isSuccess && startMs === undefined && runMs < MIN_WORK_MS) continue;
     ends.push({ endMs: monotonicMs, isClean: isSuccess && runMs >= MIN_WORK_MS });

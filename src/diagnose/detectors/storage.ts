@@ -83,11 +83,16 @@ export const failedMount: Detector = {
   },
 };
 
-const INSPECTIONS = { md: 'mdadm --detail /dev/', zfs: 'zpool status ', btrfs: 'btrfs filesystem show ' };
+const INSPECTIONS = {
+  md: (name: string): string => `mdadm --detail /dev/${name}`,
+  zfs: (name: string): string => `zpool status ${name}`,
+  // btrfs keeps its counts of errors after a repair.
+  btrfs: (): string => 'btrfs device stats; -z resets them after a scrub',
+};
 
 const arrayTexts = (fault: ArrayFault): Pick<Detection, 'impact' | 'advice'> => {
   const { name, system = 'md', members, rebuiltPercent } = fault;
-  const inspection = `${INSPECTIONS[system]}${name}`;
+  const inspection = INSPECTIONS[system](name);
   if (!isArrayUsable(fault))
     return {
       impact: 'The data on that array cannot be used.',
@@ -112,7 +117,7 @@ export const degradedArray: Detector = {
   kind: 'array-degraded',
   title: 'RAID array degraded',
   condition:
-    'An array in `/proc/mdstat` lacks a disk, has a failed one, or is inactive, a ZFS pool is not online, or btrfs misses a disk.',
+    'An array in `/proc/mdstat` lacks a disk, has a failed one, or is inactive, a ZFS pool is not online, or btrfs misses a disk or could not write to one.',
   detect: ({ nodes }) =>
     [...nodes.values()].flatMap(({ name: node, hostFaults }): Detection | [] => {
       const [fault, ...others] = hostFaults

@@ -1,17 +1,19 @@
-/** Reads the state of ZFS pools, and the missing disks of btrfs. Both files need no rights, and never block. Pure. */
+/** Reads the state of ZFS pools, and the disks that btrfs misses or could not write to. The files need no rights, and never block. Pure. */
 
 import type { RaidArray } from '../../model/host.ts';
 
 /** Prints `PATH:VALUE` for each pool and each disk. btrfs has a folder for each quota group, which may be thousands. */
 export const POOLS_COMMAND = [
-  ...['grep', '-rs', '--include=state', '--include=missing', '--exclude-dir=qgroups', '-e', '.'],
-  ...['/proc/spl/kstat/zfs', '/sys/fs/btrfs'],
+  ...['grep', '-rs', '--include=state', '--include=missing', '--include=error_stats'],
+  ...['--exclude-dir=qgroups', '-e', '.', '/proc/spl/kstat/zfs', '/sys/fs/btrfs'],
 ];
 
 const MAX_POOLS = 64;
 
 const ZFS_STATE = /^\/proc\/spl\/kstat\/zfs\/([\w .:-]{1,255})\/state:([A-Z]{1,16})$/u;
-const BTRFS_DISK = /^\/sys\/fs\/btrfs\/([\da-f-]{36})\/devinfo\/\d{1,20}\/missing:([01])$/u;
+const BTRFS_DISK = /^\/sys\/fs\/btrfs\/([\da-f-]{36})\/devinfo\/(\d{1,20})\/(.{1,60})$/u;
+/** A disk that dies while it is mounted does not count as missing, but falls behind with each write. */
+const BTRFS_FAULT = /^(?:missing:1|error_stats:(?:write|flush)_errs [1-9])/u;
 
 /** The names are those of `spa_state_to_name` in OpenZFS. A pool that is being imported or exported has others. */
 const ZFS_STATES: Readonly<Record<string, RaidArray['state']>> = {
@@ -29,16 +31,16 @@ const zfsPoolOf = (line: string): RaidArray | [] => {
 };
 
 const btrfsPoolsIn = (lines: readonly string[]): readonly RaidArray[] => {
-  const disks = lines.flatMap((line) => {
-    const [, name, missing] = BTRFS_DISK.exec(line) ?? [];
-    return name === undefined ? [] : { name, isMissing: missing === '1' };
+  const values = lines.flatMap((line) => {
+    const [, name, disk, value = ''] = BTRFS_DISK.exec(line) ?? [];
+    return name === undefined ? [] : { name, disk, isFault: BTRFS_FAULT.test(value) };
   });
-  return [...Map.groupBy(disks, ({ name }) => name)].map(([name, members]) => ({
-    name,
-    system: 'btrfs',
-    state: 'active',
-    members: { expected: members.length, working: members.filter(({ isMissing }) => !isMissing).length },
-  }));
+  const countDisks = (some: typeof values): number => new Set(some.map(({ disk }) => disk)).size;
+  return [...Map.groupBy(values, ({ name }) => name)].map(([name, own]) => {
+    const expected = countDisks(own);
+    const working = expected - countDisks(own.filter(({ isFault }) => isFault));
+    return { name, system: 'btrfs', state: 'active', members: { expected, working } };
+  });
 };
 
 /** `lines` contains the output of `POOLS_COMMAND`. */

@@ -178,7 +178,7 @@ test('a server that is seen to exit with 0 does not crash', () => {
 test.each([
   ['Received SIGTERM scheduling shutdown...', RUNS.length],
   ['[INFO] Handling signal: term', RUNS.length],
-  ['batch done, 20 jobs', 0],
+  ['job 20 done: sent a Signal message', 0],
 ])('if the last line of each run is "%s", there are %i crashes', (lastWords, count) => {
   for (const observer of ['polls and reads the journal', 'opens later'] as const)
     expect(crashCountIn(OBSERVERS[observer](workerWith(4900, [], lastWords), withoutChecks))).toBe(count);

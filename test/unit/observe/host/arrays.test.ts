@@ -82,10 +82,16 @@ const UUID = '0b7e5c1a-9d43-4f0e-8a55-2f6d1c3b7e90';
 const zfs = (state: string): readonly string[] => [`/proc/spl/kstat/zfs/tank/state:${state}`];
 const btrfs = (...missing: readonly number[]): readonly string[] =>
   missing.map((value, index) => `/sys/fs/btrfs/${UUID}/devinfo/${index + 1}/missing:${value}`);
+const errors = (count: string): string => `/sys/fs/btrfs/${UUID}/devinfo/2/error_stats:${count}`;
 
 it.each([
   [[...zfs('ONLINE'), ...btrfs(0, 0)], []],
   [zfs('TRANSITIONING'), []],
+  [[...btrfs(0, 0), errors('write_errs 0'), errors('corruption_errs 2')], []],
+  [
+    [...btrfs(0, 0), errors('write_errs 12'), errors('flush_errs 1')],
+    [{ summary: expect.stringMatching(/1 of 2 disks/u) }],
+  ],
   [
     zfs('DEGRADED'),
     [{ summary: 'ZFS pool tank is degraded on node02.', impact: expect.stringMatching(/another disk/u) }],
