@@ -54,6 +54,7 @@ import { shouldCheckRights } from './polling.ts';
 import { createRecentActions } from './recent-actions.ts';
 import { replanWhileConfirming } from './replan.ts';
 import { retryAudit } from './retry-audit.ts';
+import { readVersionsNow } from './versions.ts';
 import { createWatch } from './watch.ts';
 import { writeMaintenance } from './write-maintenance.ts';
 
@@ -167,6 +168,7 @@ export const createSession = ({
 
   const modeWithSudo: SudoMode = ssh.sudoNeedsPassword ? 'asks' : 'silent';
   const sudoMode: SudoMode = ssh.sudo ? modeWithSudo : 'none';
+  const planning = { sudo: ssh.sudo, sudoNeedsPassword: ssh.sudoNeedsPassword, ssh };
   const rootAccessWith = (input: string | undefined): RootAccess | undefined =>
     policy.readOnly ? undefined : { mode: sudoMode, input };
   const startBalancerReadings = (plans: readonly Plan[], sudoInput?: string): readonly NodeReading[] => {
@@ -272,6 +274,11 @@ export const createSession = ({
         // As long as it takes to detect that a service is unhealthy.
         stableMs: (services) => stabilityPeriodMs(topology, poll, services),
         pollNow: tasks.pollNode,
+        patching: {
+          readVersions: (node, sudoInput) =>
+            readVersionsNow(connection(node), facts().units.get(node), clock, rootAccessWith(sudoInput)),
+          plan: (request) => planRequest({ ...request, ...planning, cluster: cluster() }),
+        },
         readRequests,
         readAuditFacts: () => observeAudit().then(() => finishReadings([])),
         readPrograms: (node) => finishReadings([{ node, done: tasks.collect(node, 'last-look') }]),
@@ -309,9 +316,7 @@ export const createSession = ({
     const rolloutPlan = planRequest({
       ...request,
       cluster: planningState(store.getState(), request).cluster,
-      sudo: ssh.sudo,
-      sudoNeedsPassword: ssh.sudoNeedsPassword,
-      ssh,
+      ...planning,
       running: [...(runner?.running() ?? []), ...(otherConsoles?.open() ?? [])],
       rollouts: rollouts?.running(),
     });

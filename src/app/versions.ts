@@ -2,20 +2,25 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '../lib/clock.ts';
+import { hasNoRights } from '../model/actions/permissions.ts';
 import type { NodeName } from '../model/inventory.ts';
 import { isSshUp } from '../model/lookup.ts';
 import type { NodeUnits } from '../model/observation.ts';
 import { sortByScores } from '../model/sort-by-scores.ts';
 import { SMALL_CLUSTER_NODES } from '../model/topology/check-schedule.ts';
 import { hasProcesses } from '../model/unit-state.ts';
+import type { NodeVersions } from '../model/versions.ts';
 import { shellOn } from '../observe/collect/shell.ts';
 import { readVersions } from '../observe/software/versions.ts';
 import { lowPriority } from '../observe/ssh/low-priority.ts';
+import type { SshConnection } from '../observe/ssh/types.ts';
+import type { RootAccess } from '../observe/sudo/as-root.ts';
 import type { AppState } from '../state/state.ts';
 import { topFrame } from '../state/state.ts';
 import { nodesOfOpenPage } from '../state/subjects.ts';
 import { isFilteringForUpdates } from '../state/versions.ts';
 import type { App } from './app.ts';
+import { shouldCheckRights } from './polling.ts';
 
 /** No signal reports an update, so a node is read again after this time, ms. */
 const IDLE_EVERY_MS = 900_000;
@@ -42,6 +47,23 @@ const intervalMs = (state: AppState, snapshot: NodeUnits, lastReading: Reading):
   return Math.max(WHILE_DISPLAYED.everyMs, WHILE_DISPLAYED.perNodeMs * state.inventory.nodes.length);
 };
 
+/** Reads a node at once, and without relying on an earlier reading. Resolves with undefined if it does not answer. */
+export const readVersionsNow = async (
+  connection: SshConnection | undefined,
+  snapshot: NodeUnits | undefined,
+  clock: Clock,
+  access: RootAccess | undefined,
+): Promise<NodeVersions | undefined> =>
+  connection && snapshot && readVersions(shellOn(connection), snapshot, clock, { access });
+
+/** sudo is asked only where plasmatop checks the account's rights anyway, and has found some. */
+const unattendedRootAccess = (app: App, { facts }: AppState, node: NodeName): RootAccess | undefined => {
+  const config = app.config();
+  const rights = facts.rights.get(node);
+  const mayUseSudo = config.ssh.sudo && shouldCheckRights(config) && rights && !hasNoRights(rights);
+  return config.readOnly ? undefined : { mode: mayUseSudo ? 'silent' : 'none' };
+};
+
 /** Reads the versions of each node into the store when they are due. Returns the function that stops this. */
 export const pollVersions = (app: App, clock: Clock): (() => void) => {
   const { store } = app;
@@ -66,6 +88,7 @@ export const pollVersions = (app: App, clock: Clock): (() => void) => {
       shellOn(lowPriority(connection), { signal: closeController.signal }),
       snapshot,
       clock,
+      { access: unattendedRootAccess(app, state, node), previous: state.versions?.get(node)?.libraries },
     );
     const { versions } = store.getState();
     if (

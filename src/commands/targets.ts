@@ -4,6 +4,7 @@ import { suggestName } from '../config/topology/names.ts';
 import type { Config } from '../config/types.ts';
 import type { ActionTarget } from '../model/action.ts';
 import { targetName, targetShortName, unitLabel } from '../model/actions/action-name.ts';
+import { type CustomCommand, isBuiltInReboot } from '../model/actions/custom-command.ts';
 import { commandFor, commandTargets, type Verb } from '../model/actions/verbs.ts';
 import {
   allTagArguments,
@@ -186,4 +187,22 @@ export const readTargets = (
     ? `${targetShortName(first)} on ${plural(targets.length, 'node')}`
     : plural(targets.length, 'target');
   return { targets, title };
+};
+
+/** Resolves the nodes of a reboot or a typed command. A service stands for its nodes. Throws a `Refusal` as above. */
+export const readNodeTargets = (
+  command: CustomCommand,
+  targetArgs: readonly string[],
+  nodeArgs: readonly string[],
+  config: ClusterConfig,
+): NamedTargets => {
+  const example = isBuiltInReboot(command) ? 'reboot' : "run 'df -h'";
+  if (targetArgs.length === 0) throw refusal('no node is named', `Example: plasmatop ${example} node02`);
+  const named = readTargets('run', targetArgs, nodeArgs, config).targets;
+  const otherNodes = new Set(named.map(({ node }) => node).filter((node) => node !== named[0].node));
+  const targetOf = (node: NodeName): ActionTarget => ({ kind: 'node', node });
+  return {
+    targets: [targetOf(named[0].node), ...[...otherNodes].map(targetOf)],
+    title: otherNodes.size === 0 ? named[0].node : plural(otherNodes.size + 1, 'node'),
+  };
 };

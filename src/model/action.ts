@@ -30,9 +30,9 @@ const customCommandSchema = z.object({
   /** The timeout of the command. The services then get the same time again to recover. */
   timeoutMs: z.number(),
   /**
-   * The shell command line of an ad hoc command, which the operator has typed in the console. Such a command is tied to
-   * no unit, runs on all its nodes at once, and is evaluated by its exit code alone. It has no timeout. The line may
-   * hold a password, so it must be masked before it is stored.
+   * The shell command line that the operator has typed, which has no timeout. With `reboots`, the command is a patch:
+   * see `isPatch`. Otherwise it is ad hoc: it is tied to no unit, runs on all its nodes at once, and is evaluated by its
+   * exit code alone. The line may hold a password, so it must be masked before it is stored.
    */
   adHocLine: z.string().optional(),
 });

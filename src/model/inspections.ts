@@ -1,6 +1,6 @@
 /**
- * Defines inspections: commands that only read, and run only when the operator asks for them. They answer the
- * questions that watching cannot, because they need root or take long. Those of a program are in its file in `known/`.
+ * Defines inspections: commands that only read, but need root or take long, so that they cannot be polled. All but the
+ * search for replaced libraries run only when the operator asks. Those of a program are in its file in `known/`.
  */
 
 import type { CustomCommand } from './actions/custom-command.ts';
@@ -60,6 +60,20 @@ const DISK_USAGE_SCRIPT = [
 
 /** Prints how full the local file systems are, and their largest folders. */
 export const DISK_USAGE = inspection('disk usage', ['sh', '-c', DISK_USAGE_SCRIPT], (DU_LIMIT_S + 15) * 1000);
+
+/**
+ * Prints, for each process, one library that it has mapped for execution and that is no longer on the disk. Other
+ * folders do not count, because programs such as Java delete the libraries that they have unpacked there.
+ */
+export const REPLACED_LIBRARIES = inspection(
+  'replaced libraries',
+  [
+    'sh',
+    '-c',
+    "grep -sE -m 1 ' r-xp [^/]*/(usr/(local/)?)?lib(32|64|exec)?/.* [(]deleted[)]$' /proc/[0-9]*/maps",
+  ],
+  20_000,
+);
 
 const LISTED_UPDATES = 40;
 const APT_LISTS = '/var/lib/apt/lists';

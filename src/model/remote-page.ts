@@ -22,9 +22,9 @@ export type RemotePageRequest = {
   readonly job?: string | undefined;
   /** Undefined for the service as a whole. */
   readonly node: string | undefined;
-  /** Only for the `output` of an ad hoc command: the object in its plan, by which its action finds this page. */
+  /** Only for the `output` of a typed command: the object in its plan, by which its action finds this page. */
   readonly adHocCommand?: CustomCommand;
-  /** For an `inspection`, and the `output` of a command that changes nothing. An ad hoc command is an action instead. */
+  /** For an `inspection`, and the `output` of a command that changes nothing. A typed command is an action instead. */
   readonly run?: {
     readonly customCommand: CustomCommand;
     readonly nodes: readonly string[];

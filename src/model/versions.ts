@@ -10,9 +10,16 @@ export type UnitVersion = {
   /** The installed package that has the unit's program. */
   readonly package: UnitManifest['package'];
   /** The files that have changed since the unit started or, for its configuration, since it was reloaded. */
-  readonly changed: readonly Pick<ManifestPart, 'path' | 'role'>[];
+  readonly changed: readonly { readonly path: string; readonly role: ManifestPart['role'] | 'library' }[];
   /** Some of the unit's files could not be listed or compared. */
   readonly isPartial: boolean;
+};
+
+export type LibraryReading = {
+  /** The last change of the node's libraries or packages before the reading, on the node's clock, ms. */
+  readonly changedMs: number;
+  /** The processes of services that use a replaced library, each with one such library. */
+  readonly users: readonly { readonly pid: number; readonly unit: UnitName; readonly path: string }[];
 };
 
 export type NodeVersions = {
@@ -23,6 +30,8 @@ export type NodeVersions = {
   /** The evidence that the node needs a reboot: "/run/reboot-required exists". */
   readonly rebootReason: string | undefined;
   readonly units: readonly UnitVersion[];
+  /** Absent if a library may have been replaced, but the processes could not be examined. */
+  readonly libraries?: LibraryReading | undefined;
 };
 
 /** The version without the distribution's additions: 7.0.15 for 5:7.0.15-1~deb12u1. */

@@ -1,7 +1,15 @@
-/** Handles an ad hoc command: the input of its command line, the request for its plan, and its output page. */
+/** Handles a typed command: the input of its command line, the request for its plan, and its output page. */
 
-import { adHocCommand, type CustomCommand } from '../model/actions/custom-command.ts';
+import {
+  adHocCommand,
+  type CustomCommand,
+  isAdHoc,
+  isTyped,
+  patchCommand,
+  TYPED_LINE_MAX,
+} from '../model/actions/custom-command.ts';
 import type { RemotePageRequest } from '../model/remote-page.ts';
+import type { RolloutRequest } from '../model/rollout.ts';
 import { customCommandTargets, customCommandTitle, runCustomCommand } from './custom-commands.ts';
 import type { EffectOf } from './effects.ts';
 import { withHistoryEntry } from './input-history.ts';
@@ -10,8 +18,6 @@ import { withRemotePage } from './remote-page.ts';
 import { markableIds } from './resolve-target.ts';
 import type { AppState, CommandLine } from './state.ts';
 
-/** A longer line is refused instead of cut, because a part of a command may do something else. */
-const LINE_MAX = 1000;
 const WHOLE_NODES = { services: [], oneNode: false };
 
 /** Returns an empty input for the marked nodes or those of the selected row, or why there are none. */
@@ -29,8 +35,8 @@ export const withCommandLine = (state: AppState, commandLine?: CommandLine): App
 /** Returns the open input, or why its text cannot run. */
 export const typedCommandLine = ({ ui: { commandLine } }: AppState): CommandLine | string => {
   if (commandLine === undefined || commandLine.text.trim() === '') return 'Type a command first.';
-  return commandLine.text.length > LINE_MAX
-    ? `A command may have at most ${LINE_MAX} characters.`
+  return commandLine.text.length > TYPED_LINE_MAX
+    ? `A command may have at most ${TYPED_LINE_MAX} characters.`
     : commandLine;
 };
 
@@ -40,6 +46,14 @@ export const planAdHoc = (state: AppState, { text, targets }: CommandLine): Outc
     adHocCommand(text),
     targets,
   );
+
+/** Returns the request of the open confirmation as a patch if it is ad hoc, and the other way round. */
+export const otherPaceRequest = ({ ui: { dialog } }: AppState): RolloutRequest | undefined => {
+  if (dialog?.kind !== 'confirm' || !isTyped(dialog.plan.customCommand)) return undefined;
+  const { targets, customCommand: current } = dialog.plan;
+  const customCommand = (isAdHoc(current) ? patchCommand : adHocCommand)(current.adHocLine);
+  return { verb: 'run', customCommand, targets, name: customCommandTitle(customCommand, targets), batch: 1 };
+};
 
 /** Runs the confirmed plan, and opens its output page. The marks stay, because another command often follows. */
 export const runAdHoc = (state: AppState, command: CustomCommand, run: EffectOf<'run-plan'>): Outcome => {

@@ -8,7 +8,7 @@
  */
 
 import { coversPlan } from '../act/plan/consent.ts';
-import { isAdHoc } from '../model/actions/custom-command.ts';
+import { isTyped } from '../model/actions/custom-command.ts';
 import type { RolloutPlan } from '../model/rollout.ts';
 import { sanitiseLine } from '../model/text/sanitise.ts';
 import { runAdHoc } from './ad-hoc.ts';
@@ -210,7 +210,7 @@ export const confirm = (state: AppState): StateChange => {
   }
   const { plan } = dialog;
   const runEffect = { kind: 'run-plan', plan, ...reasonOf(dialog) } as const;
-  if (isAdHoc(plan.customCommand)) return runAdHoc(closedState, plan.customCommand, runEffect);
+  if (isTyped(plan.customCommand)) return runAdHoc(closedState, plan.customCommand, runEffect);
   const preview = previewFor(state, plan);
   return withEffect(
     withUi(closedState, { marks: new Set() }),

@@ -10,7 +10,7 @@ import { isOffered } from '../act/plan/eligibility.ts';
 import { rolloutName } from '../act/plan/rollout-text.ts';
 import type { ActionRequest, ActionTarget, Plan, Verb } from '../model/action.ts';
 import { targetShortName } from '../model/actions/action-name.ts';
-import { isAdHoc } from '../model/actions/custom-command.ts';
+import { isAdHoc, isPatch, runsTypedLine } from '../model/actions/custom-command.ts';
 import { hasEnded, singleActionOf, singlePlanOf } from '../model/actions/rollouts.ts';
 import type { Cluster } from '../model/cluster.ts';
 import { unitOn } from '../model/lookup.ts';
@@ -130,9 +130,14 @@ export const runningRollout = (state: AppState): Rollout | undefined => {
   return pausable.find((rollout) => rollout === selectedRollout(state)) ?? pausable[0];
 };
 
+const runsPatchLine = ({ plan, steps }: Rollout): boolean =>
+  isPatch(plan.customCommand) && steps.some(({ action }) => action !== undefined && runsTypedLine(action));
+
 const cancelOperation = (rollout: Rollout): RolloutControlDialog['operation'] => {
-  if (isAdHoc(rollout.plan.customCommand)) return 'terminate';
   const action = singleActionOf(rollout);
+  // The first cancellation of a patch lets it finish its node.
+  const mayTerminate = action !== undefined || rollout.pendingRequest === 'abort';
+  if (isAdHoc(rollout.plan.customCommand) || (mayTerminate && runsPatchLine(rollout))) return 'terminate';
   if (action === undefined) return 'abort';
   return action.phase === 'waiting' ? 'cancel-waiting' : 'unwatch';
 };
@@ -142,7 +147,8 @@ export const cancelDialog = (state: AppState): RolloutControlDialog | string => 
   const rollout = selectedRollout(state) ?? localRunningRollouts(state)[0];
   if (rollout === undefined) return 'no action is running';
   if (hasEnded(rollout)) return 'this action has ended';
-  if (rollout.pendingRequest === 'abort') return 'it will stop after the current step';
+  if (rollout.pendingRequest === 'abort' && !runsPatchLine(rollout))
+    return 'it will stop after the current step';
   const action = singleActionOf(rollout);
   if (action?.from !== undefined) return 'another console sent this action';
   const operation = cancelOperation(rollout);

@@ -31,6 +31,10 @@ export const LONG_RUNS_BY_COMMAND: Readonly<Record<CommandName, Runs>> = {
   logs: { endless: [[['iam', '--follow'], /node0\d/u]], connects: ['iam'] },
   // act.test.ts ends an action that has been sent.
   restart: { connects: ['iam@node01', '--yes'] },
+  run: { connects: ['uptime', 'node01', '--yes'] },
+  reboot: { connects: ['node01', '--yes'] },
+  drain: { connects: ['node01', '--yes'] },
+  undrain: { connects: ['node01', '--yes'] },
   reload: { connects: ['iam@node01', '--yes'] },
   start: { connects: ['iam@node01', '--yes'] },
   stop: { connects: ['iam@node01', '--yes'] },

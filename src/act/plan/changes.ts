@@ -7,7 +7,7 @@
 import { reasonText } from '../../diagnose/reasons/text.ts';
 import { predictedRestartFailure } from '../../diagnose/steps/start-warnings.ts';
 import type { CustomCommand } from '../../model/action.ts';
-import { isAdHoc, isBuiltInReboot } from '../../model/actions/custom-command.ts';
+import { isBuiltInReboot, isPatch, isTyped } from '../../model/actions/custom-command.ts';
 import { isReadingLine } from '../../model/actions/reading-commands.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import { isSystemdSilent } from '../../model/lookup.ts';
@@ -33,6 +33,8 @@ import { touchedUnits } from './conflicts.ts';
 import { rebootChanges } from './reboot.ts';
 import { unreadHazard } from './unchecked.ts';
 import { unitList } from './unit-names.ts';
+
+export const UNKNOWN_EFFECT = 'The effect of this command is unknown.';
 
 /** The input of all safety checks. It deliberately has neither the verb nor the target of the action. */
 export type ChangeSet = NodeFacts & { readonly changes: readonly PlannedChange[] };
@@ -129,19 +131,18 @@ const systemctlChanges = (
 /**
  * Returns the changes of a reboot or a custom command. A custom command may do anything, so it has an unknown change.
  * If it is configured rather than typed ad hoc, it also counts as a reboot or as a restart of its services. A typed
- * command that is known to only read has no changes.
+ * command that is known to only read has no changes. A patch counts as a reboot and nothing else, so that the name
+ * which confirms its command does not also accept a change that becomes unsafe later.
  */
 const commandChanges = (
   command: CustomCommand,
   { units, propagatesTo }: AffectedUnits,
   facts: NodeFacts,
 ): readonly PlannedChange[] => {
-  if (isBuiltInReboot(command)) return rebootChanges(facts);
+  if (isBuiltInReboot(command) || isPatch(command)) return rebootChanges(facts);
   const { node } = facts;
-  if (isAdHoc(command))
-    return isReadingLine(command.adHocLine)
-      ? []
-      : [{ kind: 'unknown', node, description: 'The effect of this command is unknown.' }];
+  if (isTyped(command))
+    return isReadingLine(command.adHocLine) ? [] : [{ kind: 'unknown', node, description: UNKNOWN_EFFECT }];
   const assumedChanges = command.reboots
     ? rebootChanges(facts)
     : [...units, ...propagatesTo].map(

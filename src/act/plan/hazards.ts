@@ -52,7 +52,11 @@ import { unreadHazard } from './unchecked.ts';
 import { contentHazards } from './unit-contents.ts';
 
 /** The planned changes, and the actions that have not ended yet. */
-type HazardInput = ChangeSet & { readonly running?: readonly Action[] };
+type HazardInput = ChangeSet & {
+  readonly running?: readonly Action[];
+  /** The action is a patch, whose purpose is that services start with changed files. */
+  readonly expectsNewFiles?: boolean;
+};
 
 const interrupts = (changes: readonly PlannedChange[], service: Service): boolean =>
   interruptedUnits(changes).some((unit) => hasUnit(service, unit));
@@ -239,8 +243,9 @@ const isNeededOnNode = ({ topology, clusterNode, changes }: ChangeSet, service: 
  * Warns of a restart with changed files, which may fail, unless enough other instances work and
  * nothing on the node needs this one, or the node gets no requests until it works again.
  */
-const changedFileHazards = (input: ChangeSet): readonly string[] => {
-  const { cluster, topology, node, changes } = input;
+const changedFileHazards = (input: HazardInput): readonly string[] => {
+  const { cluster, topology, node, changes, expectsNewFiles } = input;
+  if (expectsNewFiles) return [];
   const withNewUnitFile = changesOfKind(changes, 'restart').filter(
     ({ unit }) => unitOn(cluster, node, unit)?.needsReload,
   );

@@ -14,7 +14,12 @@
 
 import type { Action, ActionRequest, ConcurrentAction, Plan, SkippedUnit } from '../../model/action.ts';
 import { targetShortName } from '../../model/actions/action-name.ts';
-import { type CustomCommand, isBuiltInReboot, timeLimitedArgv } from '../../model/actions/custom-command.ts';
+import {
+  type CustomCommand,
+  isBuiltInReboot,
+  isPatch,
+  timeLimitedArgv,
+} from '../../model/actions/custom-command.ts';
 import { isLimitedToNamedUnits, isRoot, resettableUnitGroups } from '../../model/actions/permissions.ts';
 import {
   manualCommandLine,
@@ -291,7 +296,11 @@ export const planAction = (request: PlanInput): Plan => {
     (running) => assess(request, changeSet, running),
   );
   const firstUnit = newestUnitFacts(context, units[0] ?? '');
-  const hazards = hazardsOf({ ...changeSet, running: request.running });
+  const hazards = hazardsOf({
+    ...changeSet,
+    running: request.running,
+    expectsNewFiles: isPatch(request.customCommand),
+  });
   const concurrentActions = concurrentActionsOf(
     request,
     interruptedUnits(changeSet.changes).length > 0,

@@ -12,7 +12,7 @@ import {
   targetName,
   verbPhrase,
 } from '../../model/actions/action-name.ts';
-import { isBuiltInReboot } from '../../model/actions/custom-command.ts';
+import { isBuiltInReboot, isPatch } from '../../model/actions/custom-command.ts';
 import { singleActionOf, singlePlanOf } from '../../model/actions/rollouts.ts';
 import { isGoodOutcome } from '../../model/actions/verbs.ts';
 import type { PlannedStep, Rollout, RolloutPlan, StepRole } from '../../model/rollout.ts';
@@ -52,6 +52,7 @@ export const displayedRolloutVerb = ({ verb, steps: [step] }: RolloutPlan): Roll
 const verbPrefix = (plan: RolloutPlan): string => {
   const { verb, customCommand, steps } = plan;
   if (isBuiltInReboot(customCommand)) return '';
+  if (isPatch(customCommand)) return 'patch with ';
   return steps[0]?.plan.isJob && verb !== 'fix' ? 'run ' : `${verbPhrase(displayedRolloutVerb(plan))} `;
 };
 

@@ -5,7 +5,8 @@
 
 import type { Action, ActionTarget, Plan } from '../../model/action.ts';
 import { targetName, unitLabel } from '../../model/actions/action-name.ts';
-import { isAdHoc } from '../../model/actions/custom-command.ts';
+import { isAdHoc, isPatch } from '../../model/actions/custom-command.ts';
+import { isReadingLine } from '../../model/actions/reading-commands.ts';
 import { hasEnded, rolloutOfOne } from '../../model/actions/rollouts.ts';
 import { canRoll, verbs } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
@@ -237,10 +238,6 @@ const planSteps = (input: RolloutInput, { gated }: Pick<RolloutPlan, 'gated'>): 
     ...request,
     ...totals,
     ...canaryFields(input, batches, totals.expectedMs),
-    // The name of one node must not confirm a command that runs on many at once.
-    ...(isAdHoc(input.customCommand) &&
-      totals.confirmationText !== undefined &&
-      plans.length > 1 && { confirmationText: plural(plans.length, 'node') }),
     gated,
     leftOut,
     why: interrupts
@@ -262,6 +259,17 @@ const planSteps = (input: RolloutInput, { gated }: Pick<RolloutPlan, 'gated'>): 
 
 const needsTypedConfirmation = (plan: RolloutPlan): boolean => plan.confirmationText !== undefined;
 
+/** Asks for a name before a patch whose command may change anything. One node's name never confirms a typed command on many. */
+const withTypedCommandRisk = (plan: RolloutPlan): RolloutPlan => {
+  const { customCommand, steps } = plan;
+  const line = customCommand?.adHocLine;
+  if (line === undefined || steps[0] === undefined) return plan;
+  const isUnproved = isPatch(customCommand) && !isReadingLine(line);
+  const risk = plan.risk ?? (isUnproved ? { kind: 'unproved' } : undefined);
+  const confirmationText = steps.length > 1 ? plural(steps.length, 'node') : steps[0].plan.target.node;
+  return risk === undefined ? plan : { ...plan, risk, confirmationText };
+};
+
 /**
  * Plans the steps, one for each target, in the order in which they would run now. This function also decides whether
  * the rollout is gated, which means that each batch waits until the cluster is healthy after the previous one.
@@ -269,12 +277,12 @@ const needsTypedConfirmation = (plan: RolloutPlan): boolean => plan.confirmation
 export const planRollout = (input: RolloutInput): RolloutPlan => {
   const [target, ...otherTargets] = uniqueTargets(input.targets);
   if (target !== undefined && otherTargets.length === 0 && input.finished === undefined)
-    return rolloutOfOne(planAction({ ...input, target }));
+    return withTypedCommandRisk(rolloutOfOne(planAction({ ...input, target })));
   const isGatedVerb = canRoll(input.verb) && !isAdHoc(input.customCommand);
   const mayStart = isGatedVerb || verbs[input.verb].needsHealth;
   const startsOnlyDownTargets =
     mayStart && !input.customCommand && input.targets.every((target) => isTargetDown(input.cluster, target));
-  if (!startsOnlyDownTargets) return planSteps(input, { gated: isGatedVerb });
+  if (!startsOnlyDownTargets) return withTypedCommandRisk(planSteps(input, { gated: isGatedVerb }));
 
   // Targets that are all down have nothing to lose, and may have to start together: etcd is ready only once it has its
   // quorum. They take turns only if that avoids a risk, such as a replica that starts before its primary.

@@ -4,7 +4,7 @@
  */
 
 import { targetName } from '../../model/actions/action-name.ts';
-import { isAdHoc } from '../../model/actions/custom-command.ts';
+import { isAdHoc, isPatch } from '../../model/actions/custom-command.ts';
 import { rolloutOfAction, singlePlanOf } from '../../model/actions/rollouts.ts';
 import { isGoodOutcome } from '../../model/actions/verbs.ts';
 import type { Rollout, RolloutPlan } from '../../model/rollout.ts';
@@ -81,7 +81,10 @@ export const createRollouts = (options: RolloutsOptions) => {
   return {
     /** Runs the plan, and resolves with the ended rollout. Never rejects. */
     execute: (plan: RolloutPlan, given: Omit<ExecuteOptions, 'part'> = {}): Promise<Rollout> => {
-      const request = { ...given, uncheckedNodes: plan.uncheckedNodes };
+      // The name that a patch asks for because of its command alone overrules no other console.
+      const isOnlyForCommand = isPatch(plan.customCommand) && !plan.steps.some((step) => step.plan.risk);
+      const hasTypedName = given.hasTypedName && !isOnlyForCommand;
+      const request = { ...given, hasTypedName, uncheckedNodes: plan.uncheckedNodes };
       const singlePlan = singlePlanOf(plan);
       if (singlePlan !== undefined) return runner.execute(singlePlan, request).then(rolloutOfAction);
       rolloutCount += 1;
@@ -99,12 +102,16 @@ export const createRollouts = (options: RolloutsOptions) => {
     },
     /**
      * After `pause` or `abort`, no further step begins, and running steps finish. A rollout of one has no further step,
-     * so `abort` cancels its action. The same holds for an ad hoc command, whose steps all run at once.
+     * so `abort` cancels its action. The same holds for an ad hoc command, whose steps all run at once, and for
+     * the second `abort` of a patch.
      */
     steer: (id: string, request: 'pause' | 'resume' | 'abort'): void => {
       const scheduler = schedulers.get(id);
+      const rollout = scheduler?.current();
+      const command = rollout?.plan.customCommand;
+      const cancelsActions =
+        rollout === undefined || isAdHoc(command) || (isPatch(command) && rollout.pendingRequest === 'abort');
       scheduler?.steer(request);
-      const cancelsActions = scheduler === undefined || isAdHoc(scheduler.current().plan.customCommand);
       if (request === 'abort' && cancelsActions) runner.cancel(id);
     },
     /** Returns the unfinished rollouts that have a scheduler. */

@@ -50,7 +50,8 @@ const worksAfterFailure = async (
 };
 
 /** Whether a failed command has ended. After a timeout or a lost result, it may still take effect. */
-const isOver = ({ outcome }: ActionEnd): boolean => outcome === 'failed' || outcome === 'not-healthy';
+const isOver = ({ outcome, exitCode }: ActionEnd): boolean =>
+  outcome === 'failed' || outcome === 'not-healthy' || (outcome === 'cancelled' && exitCode !== undefined);
 
 const wasDrainedBefore = ({ isLeftOver, isRepeated }: Drain): boolean => Boolean(isLeftOver || isRepeated);
 

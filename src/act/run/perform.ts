@@ -5,12 +5,14 @@
  */
 
 import type { Action, Plan } from '../../model/action.ts';
+import { isPatch, isTyped } from '../../model/actions/custom-command.ts';
 import { isGoodOutcome, isNonBlockingVerb } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { pick } from '../../model/collections.ts';
 import type { ConfigTestResult } from '../../model/config-test.ts';
+import type { NodeUnits } from '../../model/observation.ts';
 import type { SshConnection } from '../../observe/ssh/types.ts';
-import { type ActionEnd, NOT_SENT, withNotes } from '../outcome/goal.ts';
+import { type ActionEnd, type LostResult, NOT_SENT, withNotes } from '../outcome/goal.ts';
 import { withLostPeer } from '../outcome/lost-peers.ts';
 import { requestCostText } from '../outcome/request-cost.ts';
 import { hasOwnFailingRequests } from '../outcome/requests.ts';
@@ -21,11 +23,13 @@ import { runPendingTests } from './config-tests.ts';
 import { createDrainer, type Drainer } from './drain.ts';
 import { RECHECK_AFTER_MS } from './fresh-results.ts';
 import { awaitOwnAttempt } from './own-attempt.ts';
+import { type PatchRequest, sendPatch } from './patch.ts';
 import type { RunnerOptions } from './runner-options.ts';
 import { sendCommands } from './send.ts';
 
 type PerformRequest = AdHocOptions &
   Pick<Submission, 'awaitsJobEnd' | 'canary' | 'isStep'> &
+  Pick<PatchRequest, 'recordFollowUp'> &
   Pick<Verification, 'baseline'> & {
     /** The sudo password, if one is needed. */
     readonly input: string | undefined;
@@ -92,14 +96,17 @@ const withDaemonReloadError = (end: ActionEnd, error: string | undefined): Actio
         message: `${end.message}; the old unit file was used, because daemon-reload failed with ${error}`,
       };
 
-/** Sends the commands, and verifies the result. Servers whose services fail after their return are taken out again. */
-const sendAndVerify = async (performance: Performance, before: Cluster): Promise<ActionEnd> => {
+/** What the verification must know about the commands that were sent. */
+type Sent = Pick<Submission, 'sentAt'> & {
+  readonly snapshotBefore: NodeUnits | undefined;
+  readonly lostResult: LostResult | undefined;
+};
+
+/** Verifies the result. Servers whose services fail after their return are taken out again. */
+const verify = async (performance: Performance, before: Cluster, sent: Sent): Promise<ActionEnd> => {
   const { options, plan, input, drainer, onChange } = performance;
   const { clock } = options;
-  const snapshotBefore = options.cluster().facts.units.get(plan.target.node);
-  const { result, sentAt } = await send(performance);
-  if ('outcome' in result) return drainer.restoreAll(withDaemonReloadError(result, result.daemonReloadError));
-  const { lost: lostResult, lastLine, daemonReloadError } = result;
+  const { snapshotBefore, lostResult, sentAt } = sent;
   // With `hasReturned`, the action is only being watched, and no longer makes others on its node be refused.
   // The job of a timer runs in parallel with other work, just as when its timer starts it.
   const hasReturned =
@@ -132,11 +139,36 @@ const sendAndVerify = async (performance: Performance, before: Cluster): Promise
   // The failing requests of an unrelated service stop a rollout, but a drain would not help them.
   if (hasFailed && (!end.isAboutRequests || hasOwnFailingRequests(options.cluster(), plan)))
     await drainer.withdrawAll();
+  return end;
+};
+
+const sendAndVerify = async (performance: Performance, before: Cluster): Promise<ActionEnd> => {
+  const { options, plan, drainer } = performance;
+  const snapshotBefore = options.cluster().facts.units.get(plan.target.node);
+  const { result, sentAt } = await send(performance);
+  if ('outcome' in result) return drainer.restoreAll(withDaemonReloadError(result, result.daemonReloadError));
+  const { lost: lostResult, lastLine, daemonReloadError } = result;
+  const end = await verify(performance, before, { snapshotBefore, lostResult, sentAt });
   return {
     ...withDaemonReloadError(end, daemonReloadError),
     exitCode: lostResult === undefined ? 0 : lostResult.exitCode,
     ...(end.outcome === 'succeeded' && { lastLine }),
   };
+};
+
+/** Runs a patch, and verifies it as a reboot only if there was one. A failed command leaves no working server drained. */
+const patchAndVerify = async (performance: Performance, before: Cluster): Promise<ActionEnd> => {
+  const { options, plan, drainer } = performance;
+  const { customCommand } = plan;
+  if (!isTyped(customCommand)) return NOT_SENT;
+  const snapshotBefore = options.cluster().facts.units.get(plan.target.node);
+  const result = await sendPatch(performance, customCommand.adHocLine);
+  if ('outcome' in result) return drainer.restoreAll(result);
+  const sentAt = { wallMs: options.clock.now(), monotonicMs: options.clock.monotonic() };
+  const verifiedPlan = { ...plan, customCommand: { ...customCommand, reboots: result.reboots } };
+  const sent = { snapshotBefore, lostResult: result.lost, sentAt };
+  const end = await verify({ ...performance, plan: verifiedPlan }, before, sent);
+  return { ...end, message: [end.message, ...result.clauses].join('; '), exitCode: 0 };
 };
 
 /**
@@ -177,6 +209,8 @@ export const performAction = async (
     const earlyEnd = await drainFirst(performance);
     if (earlyEnd !== undefined) return drainer.describe(earlyEnd);
   }
-  const end = drainer.describe(await sendAndVerify(performance, before));
+  const end = drainer.describe(
+    await (isPatch(plan.customCommand) ? patchAndVerify : sendAndVerify)(performance, before),
+  );
   return withAftermath(end, before, options.cluster(), plan);
 };

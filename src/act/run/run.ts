@@ -6,26 +6,22 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { Action, Plan, RolloutPart } from '../../model/action.ts';
-import { actionName, displayedVerb, targetName } from '../../model/actions/action-name.ts';
-import { type CommandOutput, isAdHoc } from '../../model/actions/custom-command.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import { actionName } from '../../model/actions/action-name.ts';
+import { type CommandOutput, isAdHoc, isPatch, runsTypedLine } from '../../model/actions/custom-command.ts';
 import { pick } from '../../model/collections.ts';
-import { drainCommandLines } from '../../model/drain.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { sentenceList } from '../../model/text/phrases.ts';
-import type { UnitName } from '../../model/topology.ts';
-import { type ActionCommon, type AuditRecord, recordHeader } from '../audit/records.ts';
 import type { AuditResult } from '../audit-file/audit.ts';
 import { type ActionEnd, NOT_SENT } from '../outcome/goal.ts';
 import type { Canary } from '../outcome/last-look.ts';
 import { settle, waiting } from '../outcome/settle.ts';
-import { readableUnitIn } from '../outcome/unit-status.ts';
 import { readBaseline } from '../outcome/verify-action.ts';
 import { objectionsSinceConfirmation } from '../plan/compare-plans.ts';
 import { configTestsOf } from '../plan/config-tests.ts';
-import { isIdleAction, touchedUnits } from '../plan/conflicts.ts';
+import { isIdleAction } from '../plan/conflicts.ts';
 import { planAction } from '../plan/plan.ts';
 import { acceptingUnread } from '../plan/unchecked.ts';
+import { intentRecord, outcomeRecord, type RecordedAction } from './action-records.ts';
 import { claimAction } from './claim.ts';
 import { createDrainer } from './drain.ts';
 import { checkWithFreshResults, readingLimit, withoutExpiry } from './fresh-results.ts';
@@ -49,7 +45,7 @@ export type ExecuteOptions = {
   readonly canary?: Canary | undefined;
   /** Cancels the action when it aborts. */
   readonly signal?: AbortSignal;
-  /** Receives the output of an ad hoc command. */
+  /** Receives the output of a typed command. */
   readonly onOutput?: (output: CommandOutput) => void;
 };
 
@@ -62,12 +58,9 @@ type Execution = {
   hasSent: boolean;
   readonly request: ExecuteOptions;
   readonly abort: AbortController;
-  /** Aborted when the operator asks to end an ad hoc command. */
+  /** Aborted when the operator asks to end a typed command. */
   readonly termination: AbortController;
 };
-
-type Recorded = Pick<Execution, 'action' | 'request'>;
-type OutcomeRecord = Extract<AuditRecord, { readonly phase: 'outcome'; readonly unit: UnitName }>;
 
 const CHECKING = 'checking the current state of the cluster';
 
@@ -83,30 +76,8 @@ const waitingMessage = (actionNames: readonly string[]): string =>
 const withAuditProblem = (end: ActionEnd, auditResult: AuditResult): ActionEnd =>
   auditResult.ok ? end : { ...end, message: `${end.message} (not in the audit: ${auditResult.problem})` };
 
-/** Returns the InvocationIDs of the plan's units, by which maintenance recognises the units that a stop left down. */
-const invocationsOf = ({ facts }: Cluster, plan: Plan): Readonly<Record<UnitName, string>> =>
-  Object.fromEntries(
-    [plan.unit, ...touchedUnits(plan)].flatMap((name) => {
-      const unit = readableUnitIn(facts.units.get(plan.target.node), name);
-      return unit === undefined ? [] : [[name, unit.invocation ?? '']];
-    }),
-  );
-
-/** Returns the fields of an intent record about the configuration tests, and about the servers to be drained. */
-const preparationFields = (
-  cluster: Cluster,
-  { changes, drains }: Plan,
-): Pick<Extract<AuditRecord, { readonly starts: unknown }>, 'configTests' | 'drains' | 'drainCommands'> => {
-  const configTests = configTestsOf(cluster, changes);
-  return {
-    configTests: configTests.length > 0 ? configTests : undefined,
-    drains: drains?.map(({ name }) => name),
-    drainCommands: drains?.flatMap(drainCommandLines),
-  };
-};
-
 export const createRunner = (options: RunnerOptions) => {
-  const { inventory, clock, audit } = options;
+  const { clock, audit } = options;
   /** The unfinished executions that have passed their first check, oldest first, by the id of their action. */
   const activeExecutions = new Map<string, Execution>();
   const pendingRuns = new Set<Promise<Action>>();
@@ -122,13 +93,13 @@ export const createRunner = (options: RunnerOptions) => {
   };
 
   /**
-   * Cancels the action with this id, or the running steps of the rollout with this id. An ad hoc command gets SIGTERM.
+   * Cancels the action with this id, or the running steps of the rollout with this id. A typed command gets SIGTERM.
    * Any other command that was already sent continues, and is no longer watched.
    */
   const cancel = (id: string): void => {
     for (const { action, hasSent, abort, termination } of activeExecutions.values()) {
       if (action.id !== id && action.part?.rollout !== id) continue;
-      if (hasSent && isAdHoc(action.plan.customCommand)) termination.abort();
+      if (hasSent && runsTypedLine(action)) termination.abort();
       else abort.abort();
     }
   };
@@ -210,38 +181,22 @@ export const createRunner = (options: RunnerOptions) => {
     return [];
   };
 
-  const auditFields = ({ action: { id, plan, part }, request: { reason } }: Recorded): ActionCommon => ({
-    ...recordHeader(id, inventory.cluster, clock.now(), reason),
-    verb: plan.verb,
-    displayedVerb: displayedVerb(plan) === plan.verb ? undefined : displayedVerb(plan),
-    customCommand: plan.customCommand?.name,
-    target: targetName(plan.target),
-    node: plan.target.node,
-    ...pick(plan, 'unit', 'units', 'commands', 'commandLines', 'quorum'),
-    ...(part && { rollout: part.rollout, step: `step ${part.step} of ${part.of}` }),
-  });
-
-  const intentRecord = (execution: Execution): AuditRecord => ({
-    phase: 'intent',
-    ...auditFields(execution),
-    ...pick(execution.action.plan, 'propagatesTo', 'starts', 'expectedMs'),
-    previousRuns: invocationsOf(options.cluster(), execution.action.plan),
-    ...preparationFields(options.cluster(), execution.action.plan),
-  });
-
-  const outcomeRecord = (execution: Recorded, end: ActionEnd, durationMs: number): OutcomeRecord => {
-    const { runs } = execution.action;
+  /** Writes the records of the reboot or the restarts within a patch. They are verified together, and share its outcome. */
+  const followUpRecords = ({ id, reason }: RecordedAction) => {
+    const begun: { readonly action: RecordedAction; readonly startedAtMs: number }[] = [];
     return {
-      phase: 'outcome',
-      ...auditFields(execution),
-      outcome: end.outcome,
-      message: end.message,
-      notes: end.notes,
-      durationMs: Math.round(durationMs),
-      exitCode: end.exitCode,
-      interrupted: end.isAbandoned,
-      leftDrained: end.leftDrained,
-      runs: runs && Object.fromEntries(runs),
+      begin: async (plan: Plan): Promise<string | undefined> => {
+        const action = { id: `${id}-${begun.length + 1}`, plan, reason };
+        const result = await audit.write(intentRecord(options, action));
+        if (!result.ok) return `${result.problem} – ${result.remedy}`;
+        begun.push({ action, startedAtMs: clock.monotonic() });
+        return undefined;
+      },
+      end: async (patchEnd: ActionEnd): Promise<void> => {
+        const end = pick(patchEnd, 'outcome', 'message', 'isAbandoned');
+        for (const { action, startedAtMs } of begun)
+          await audit.write(outcomeRecord(options, action, end, clock.monotonic() - startedAtMs));
+      },
     };
   };
 
@@ -257,7 +212,7 @@ export const createRunner = (options: RunnerOptions) => {
     const connection = options.connections.connection(plan.target.node);
     if (connection === undefined) return refusal([`no ssh to ${plan.target.node}`]);
 
-    const needsSudo = plan.commands.some(([program]) => program === 'sudo');
+    const needsSudo = isPatch(plan.customCommand) || plan.commands.some(([program]) => program === 'sudo');
     const password = needsSudo ? await options.password?.inputFor(connection, signal) : undefined;
     if (password?.ok === false) return refusal([password.message]);
     const limitWait = readingLimit(clock, request.uncheckedNodes);
@@ -276,8 +231,10 @@ export const createRunner = (options: RunnerOptions) => {
     if (lateObjections.length > 0) return refusal(lateObjections);
 
     const tests = configTestsOf(options.cluster(), plan.changes);
+    const recorded = (): RecordedAction => ({ ...execution.action, reason: request.reason });
+    const followUps = followUpRecords(recorded());
     const claim = await claimAction(options, plan, {
-      intent: intentRecord(execution),
+      intent: intentRecord(options, recorded()),
       objections: (override) => replan(plan, { ...request, ...override }, id).objections,
       checkAgain,
     });
@@ -291,6 +248,7 @@ export const createRunner = (options: RunnerOptions) => {
       tests,
       baseline,
       checkAgain,
+      recordFollowUp: followUps.begin,
       onSend: () => {
         execution.hasSent = true;
       },
@@ -298,7 +256,9 @@ export const createRunner = (options: RunnerOptions) => {
     });
     if (end.outcome === 'failed') options.password?.requireVerification(connection.node);
 
-    const auditResult = await audit.write(outcomeRecord(execution, end, clock.monotonic() - startedAtMs));
+    await followUps.end(end);
+    const durationMs = clock.monotonic() - startedAtMs;
+    const auditResult = await audit.write(outcomeRecord(options, recorded(), end, durationMs));
     await claim.release(end);
     return withAuditProblem(end, auditResult);
   };
@@ -357,7 +317,12 @@ export const createRunner = (options: RunnerOptions) => {
   ): Promise<Action> => {
     const record = async (end: ActionEnd): Promise<Action> => {
       const endedAtMs = clock.now();
-      const fields = outcomeRecord({ action, request }, end, endedAtMs - action.startedAtMs);
+      const fields = outcomeRecord(
+        options,
+        { ...action, reason: request.reason },
+        end,
+        endedAtMs - action.startedAtMs,
+      );
       const { message } = withAuditProblem(end, await audit.write({ ...fields, retracted: true }));
       const changed = { ...action, endedAtMs, message };
       options.onAction(changed);

@@ -4,8 +4,10 @@ import type { Clock } from '../../lib/clock.ts';
 import type { Action, Plan } from '../../model/action.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { Inventory, NodeName } from '../../model/inventory.ts';
+import type { RolloutPlan, RolloutRequest } from '../../model/rollout.ts';
 import type { ServiceName, Topology } from '../../model/topology.ts';
 import type { Service } from '../../model/topology-schema.ts';
+import type { NodeVersions } from '../../model/versions.ts';
 import type { InspectionRequest } from '../../observe/processes/inspect.ts';
 import type { SshConnection } from '../../observe/ssh/types.ts';
 import type { Audit } from '../audit-file/audit.ts';
@@ -40,6 +42,13 @@ export type RunnerOptions = {
     nodes: readonly NodeName[],
     signal: AbortSignal,
   ) => Promise<void>;
+  /** What a patch needs after its command. */
+  readonly patching?: {
+    /** Reads what is outdated on the node. Resolves with undefined if the node does not answer. */
+    readonly readVersions: (node: NodeName, sudoInput?: string) => Promise<NodeVersions | undefined>;
+    /** Plans a request as if no other action were running. */
+    readonly plan: (request: RolloutRequest) => RolloutPlan;
+  };
   /** Present only if sudo on the nodes asks for a password. */
   readonly password?: SudoPassword;
   /** `audit.reason` is set: the operator must give a reason. */

@@ -6,8 +6,8 @@ import {
   type CustomCommand,
   customCommandExitText,
   customCommandWaitMs,
-  isAdHoc,
   isBuiltInReboot,
+  isTyped,
 } from '../../model/actions/custom-command.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { sanitiseMessage } from '../../model/text/sanitise.ts';
@@ -37,7 +37,7 @@ const LOST_RESPONSE = /^Failed to wait for response/mu;
 const verbOf = (command: readonly string[]): string => command[command.indexOf('systemctl') + 1] ?? '';
 
 /** Returns the last line, sanitised; empty if it has no letters or digits, such as the border of a table. */
-const lastLineOf = (text: string): string => {
+export const lastLineOf = (text: string): string => {
   const line = sanitiseMessage(text.trimEnd().split('\n').at(-1) ?? '', 200);
   return /[\p{L}\p{N}]/u.test(line) ? line : '';
 };
@@ -126,7 +126,7 @@ export const sendCommands = async (
   sendOptions: SendOptions,
 ): Promise<SendResult> => {
   const { signal, input, onCommand } = sendOptions;
-  if (isAdHoc(plan.customCommand)) {
+  if (isTyped(plan.customCommand)) {
     onCommand(plan.customCommand.run, true);
     return runAdHocLine(plan.customCommand.adHocLine, connection, options.clock, sendOptions);
   }

@@ -3,10 +3,11 @@
 import type { Rollouts } from '../../act/rollout/run.ts';
 import type { ExecuteOptions } from '../../act/run/run.ts';
 import type { CancelTimer, Clock } from '../../lib/clock.ts';
-import type { CommandOutput } from '../../model/actions/custom-command.ts';
+import { type CommandOutput, isPatch } from '../../model/actions/custom-command.ts';
+import { isGoodOutcome } from '../../model/actions/verbs.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { RemotePageLine } from '../../model/remote-page.ts';
-import type { RolloutPlan } from '../../model/rollout.ts';
+import type { Rollout, RolloutPlan } from '../../model/rollout.ts';
 import { nodeRanges } from '../../model/text/name-lists.ts';
 import { plural } from '../../model/text/phrases.ts';
 import { redact } from '../../model/text/redact.ts';
@@ -81,6 +82,7 @@ const groupLines = (
 /**
  * Returns the page's lines, with one group for all nodes that have the same output and exit, largest first. Running
  * commands come before the others and share the `screenRows`, so that their newest lines are visible without scrolling.
+ * The node at which a patch has stopped comes first, too.
  */
 export const groupedOutput = (
   outputs: readonly CommandOutput[],
@@ -90,7 +92,8 @@ export const groupedOutput = (
   // Two lines of each group are reserved for its heading and the note about omitted lines.
   const linesPerGroup = Math.max(1, Math.floor(PAGE_LINES / groups.length) - 2);
   const liveRows = Math.floor((screenRows - TITLE_ROWS) / groups.length) - GROUP_FRAME_ROWS;
-  const runningRank = ([first]: readonly CommandOutput[]): number => (first?.isRunning ? 0 : 1);
+  const runningRank = ([first]: readonly CommandOutput[]): number =>
+    first?.isRunning || first?.stopsPatch ? 0 : 1;
   const lines = groups
     .toSorted((a, b) => runningRank(a) - runningRank(b) || b.length - a.length)
     .flatMap((group) => groupLines(group, linesPerGroup, liveRows));
@@ -108,13 +111,13 @@ type OutputScreen = {
   readonly show: (lines: readonly RemotePageLine[]) => void;
 };
 
-/** Runs the confirmed plan of an ad hoc command, and shows its output as it arrives. */
+/** Runs the confirmed plan of a typed command, and shows its output as it arrives. Resolves with the ended rollout. */
 export const runAndShowOutput = async (
   rollouts: Pick<Rollouts, 'execute'>,
   plan: RolloutPlan,
   request: ExecuteOptions,
   { clock, rows, show }: OutputScreen,
-): Promise<void> => {
+): Promise<Rollout> => {
   const outputs = new Map<NodeName, CommandOutput>();
   const markNotRun = (node: NodeName, reason: string): void => {
     if (!outputs.has(node)) outputs.set(node, { node, end: 'not run', text: reason });
@@ -138,6 +141,15 @@ export const runAndShowOutput = async (
   for (const { target, why } of plan.leftOut) markNotRun(target.node, why);
   update();
   const rollout = await rollouts.execute(plan, { ...request, onOutput });
-  for (const step of rollout.steps) markNotRun(step.plan.target.node, (step.action ?? rollout).message);
+  for (const { plan: step, action } of rollout.steps) {
+    const { node } = step.target;
+    const output = outputs.get(node);
+    if (output === undefined) markNotRun(node, (action ?? rollout).message);
+    else if (action !== undefined && isPatch(plan.customCommand)) {
+      const end = action.storedMessage ?? action.message;
+      outputs.set(node, { ...output, end, stopsPatch: !isGoodOutcome(action.outcome) });
+    }
+  }
   update();
+  return rollout;
 };

@@ -5,6 +5,7 @@
 import { nodesWithUnreadRequests } from '../../act/outcome/requests.ts';
 import { chooseVerb } from '../../act/plan/choose-verb.ts';
 import { concurrentActionsSentence, riskSentence } from '../../act/plan/risk.ts';
+import type { ExecuteOptions } from '../../act/run/run.ts';
 import type { App } from '../../app/app.ts';
 import { shouldCheckRights } from '../../app/polling.ts';
 import { isLagUndecided } from '../../diagnose/health/replication.ts';
@@ -12,6 +13,11 @@ import { untilAborted } from '../../lib/pause.ts';
 import { writeWithoutBlocking } from '../../lib/terminal-output.ts';
 import type { Action, ActionOutcome } from '../../model/action.ts';
 import { targetShortName } from '../../model/actions/action-name.ts';
+import {
+  type CommandOutput,
+  type CustomCommand,
+  isBuiltInReboot,
+} from '../../model/actions/custom-command.ts';
 import { actionsOf } from '../../model/actions/rollouts.ts';
 import type { Verb } from '../../model/actions/verbs.ts';
 import type { NodeName } from '../../model/inventory.ts';
@@ -19,8 +25,10 @@ import { membersOf, sshFailureOf } from '../../model/lookup.ts';
 import type { Rollout, RolloutPlan } from '../../model/rollout.ts';
 import { plural, sentenceList } from '../../model/text/phrases.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
+import { shellQuote } from '../../model/text/shell-quote.ts';
 import { hasEnoughResults } from '../../model/topology/check-schedule.ts';
 import { peerPortOf } from '../../model/topology/replication.ts';
+import { customCommandTitle } from '../../state/custom-commands.ts';
 import type { AppState } from '../../state/state.ts';
 import { planEntries } from '../../views/confirm/confirm-entries.ts';
 import { optionalEntry } from '../../views/confirm/entry.ts';
@@ -37,6 +45,7 @@ type ConfirmFlags = { readonly yes?: boolean; readonly confirm?: string };
 type ActionRequest = NamedTargets &
   ConfirmFlags & {
     readonly verb: Verb;
+    readonly customCommand: CustomCommand | undefined;
     readonly batch: number;
     readonly canaryMs: number | undefined;
     readonly reason: string | undefined;
@@ -52,6 +61,8 @@ const OPTIONAL_FACT_TIMEOUT_MS = 10_000;
 const ACCESS_LOGS_TIMEOUT_MS = 5000;
 /** More nodes than this are counted instead of named. */
 const MAX_NAMES = 3;
+/** A reboot is planned with the verb `run`, which would mean nothing to the reader of its output. */
+const REBOOT_NAMES = { verb: 'reboot', requestedVerb: 'reboot' } as const;
 
 /** Names what has no data yet: "the systemd of node03 and 4 health checks". */
 const missingText = ({ facts, inventory, options }: AppState): string => {
@@ -148,7 +159,7 @@ export const consentFor = (
     remedy:
       requiredName === undefined
         ? 'Nothing was sent. Add --yes to run it without a prompt.'
-        : `Nothing was sent. Read the plan above, then add --confirm ${requiredName}.`,
+        : `Nothing was sent. Read the plan above, then add --confirm ${shellQuote(requiredName)}.`,
   };
 };
 
@@ -165,7 +176,7 @@ export const planAndRun = async (
   actionRequest: ActionRequest,
   context: CommandContext,
 ): Promise<number> => {
-  const { verb: requestedVerb, targets, title, batch, canaryMs } = actionRequest;
+  const { verb: requestedVerb, customCommand, targets, title, batch, canaryMs } = actionRequest;
   const config = app.config();
   const { clock, stdout, stderr, stopped } = context;
   const isJson = context.flags.json;
@@ -174,7 +185,8 @@ export const planAndRun = async (
   const missingData = await waitForPlanData(app, requestedVerb, targetNodes, context);
   const { verb, why } = chooseVerb(app.store.getState().cluster, requestedVerb, targets);
 
-  const options = { verb, requestedVerb, title, targets, ascii: config.ui.ascii };
+  const verbNames = isBuiltInReboot(customCommand) ? REBOOT_NAMES : { verb, requestedVerb };
+  const options = { ...verbNames, title, targets, ascii: config.ui.ascii };
   const humanWriter = textWriter(options);
   const writer: ActionWriter = isJson ? jsonWriter(options) : humanWriter;
   const write = lineWriter(stdout);
@@ -187,7 +199,8 @@ export const planAndRun = async (
   const giveUp = (outcome: ActionCommandResult['outcome'], code: number, reason: string): number =>
     finish({ outcome, exitCode: code, message: `${reason}; nothing was sent` });
 
-  const planRequest = { verb, targets, name: title, batch, canaryMs };
+  const name = customCommand ? customCommandTitle(customCommand, targets) : title;
+  const planRequest = { verb, customCommand, targets, name, batch, canaryMs };
   if (missingData === undefined && !stopped.aborted)
     await app.refreshPlanInputs(app.plan(planRequest).steps.map(({ plan }) => plan));
   if (stopped.aborted) return giveUp('stopped', exitCode.unknown, 'stopped while checking the cluster');
@@ -236,7 +249,10 @@ export const planAndRun = async (
     waits: (message) => write(writer.waits(message, clock.now())),
   });
   const terminal = writeWithoutBlocking(stdout);
-  const result = await executePlan(app, plan, actionRequest, context);
+  const onOutput = (output: CommandOutput): void => {
+    if (!output.isRunning) write(writer.output(output, clock.now()));
+  };
+  const result = await executePlan(app, plan, { ...actionRequest, onOutput }, context);
   stopReporting();
   const code = finish({ ...result, afterMs: clock.monotonic() - startedMs });
   await context.finishBeforeExit(Promise.race([terminal.flushed(), untilAborted(stopped)]));
@@ -281,7 +297,7 @@ const resultOf = (rollout: Rollout, isAborted: boolean): ActionCommandResult => 
 const executePlan = async (
   { rollouts, runner, finishRunningSteps }: App,
   plan: RolloutPlan,
-  { reason, timeoutMs, confirm }: ActionRequest,
+  { reason, timeoutMs, confirm, onOutput }: ActionRequest & Pick<ExecuteOptions, 'onOutput'>,
   { stopped, finishBeforeExit }: CommandContext,
 ): Promise<ActionCommandResult> => {
   if (rollouts === undefined || runner === undefined)
@@ -300,6 +316,7 @@ const executePlan = async (
   stopped.addEventListener('abort', onStopped, { once: true });
   const rollout = await rollouts.execute(plan, {
     reason,
+    onOutput,
     hasTypedName: (confirm ?? plan.confirmationText) !== undefined,
   });
   clearTimeout(deadline);

@@ -4,9 +4,11 @@
  */
 
 import { rolloutTitle } from '../../act/plan/rollout-text.ts';
+import { redactedLines } from '../../app/remote-pages/command-output.ts';
 import { utcOffsetMinutes } from '../../lib/clock.ts';
 import type { Action, ActionOutcome, ActionPhase, ActionTarget } from '../../model/action.ts';
 import { targetName } from '../../model/actions/action-name.ts';
+import type { CommandOutput } from '../../model/actions/custom-command.ts';
 import type { Verb } from '../../model/actions/verbs.ts';
 import { pick } from '../../model/collections.ts';
 import type { PlannedStep, RolloutPlan } from '../../model/rollout.ts';
@@ -39,13 +41,15 @@ export type ActionWriter = {
   readonly change: (action: Action, atMs: number) => string;
   /** Formats a line that says which condition a rollout waits for before it continues. */
   readonly waits: (message: string, atMs: number) => string;
+  /** Formats what a typed command has printed on one node, once it has ended there. */
+  readonly output: (output: CommandOutput, atMs: number) => string;
   readonly end: (end: ActionCommandResult, atMs: number) => string;
 };
 
 export type ActionWriterOptions = {
-  readonly verb: Verb;
+  readonly verb: Verb | 'reboot';
   /** The verb on the command line. `verb` differs from it if another verb suits the targets better. */
-  readonly requestedVerb: Verb;
+  readonly requestedVerb: Verb | 'reboot';
   /** "chainfire@node02", "chainfire on 3 nodes". */
   readonly title: string;
   readonly targets: readonly ActionTarget[];
@@ -59,6 +63,10 @@ const actionState = ({ phase, outcome }: Action): ActionPhase | ActionOutcome =>
 /** A line is printed whenever this key changes. While watching, the key omits the text, which may hold a countdown. */
 export const changeKey = (action: Action): string =>
   `${actionState(action)} ${(action.phase === 'watching' ? action.stage : undefined) ?? action.message}`;
+
+/** Secrets are hidden, because the output of a script often ends up in a log. */
+const outputLines = ({ text }: CommandOutput): readonly string[] =>
+  text === '' ? [] : redactedLines(text, text.length);
 
 /** Lines for people: `09:41:07  chainfire@node02  watching     checking that it stays healthy`. */
 export const textWriter = (options: ActionWriterOptions): ActionWriter => {
@@ -75,6 +83,10 @@ export const textWriter = (options: ActionWriterOptions): ActionWriter => {
     plan: (plan, entries) => [line(rolloutTitle(plan)), ...asSentences(entries).map(entryLine)].join(''),
     change: (action, atMs) => row(atMs, targetName(action.plan.target), actionState(action), action.message),
     waits: (message, atMs) => row(atMs, '-', 'waiting', message),
+    output: (output) =>
+      [...(output.isTruncated ? ['(earlier lines are left out)'] : []), ...outputLines(output)]
+        .map((text) => line(`${output.node.padEnd(width)} | ${text}`))
+        .join(''),
     end: ({ outcome, message, afterMs, actions }) => {
       // The message of a success has its duration.
       const isTimed = afterMs !== undefined && outcome !== 'succeeded';
@@ -138,7 +150,7 @@ const planJson = (plan: RolloutPlan) => ({
 
 /** Lines for programs, as described in docs/scripts.md. */
 export const jsonWriter = ({ verb, requestedVerb, title }: ActionWriterOptions): ActionWriter => {
-  const line = (kind: 'plan' | 'change' | 'end', atMs: number, fields: object): string =>
+  const line = (kind: 'plan' | 'change' | 'output' | 'end', atMs: number, fields: object): string =>
     jsonLine(atMs, { kind, verb, ...fields });
   return {
     plan: (plan, _entries, atMs) => line('plan', atMs, { title, requestedVerb, ...planJson(plan) }),
@@ -151,6 +163,13 @@ export const jsonWriter = ({ verb, requestedVerb, title }: ActionWriterOptions):
         message: action.message,
       }),
     waits: (message, atMs) => line('change', atMs, { state: 'waiting', message }),
+    output: (output, atMs) =>
+      line('output', atMs, {
+        node: output.node,
+        result: output.end,
+        text: outputLines(output).join('\n'),
+        isTruncated: output.isTruncated === true,
+      }),
     end: ({ outcome, message, exitCode, afterMs, actions }, atMs) =>
       line('end', atMs, {
         title,

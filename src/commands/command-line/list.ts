@@ -1,10 +1,11 @@
 /** Lists the commands, in the order of the docs. Modules are loaded on demand, so the summaries are kept here. */
+import type { actionCommands } from '../act/commands.ts';
 import type { Command } from '../command.ts';
 
 type CommandEntry = { readonly summary: string; readonly load: () => Promise<{ readonly command: Command }> };
 
-const actionLoader = (name: 'restart' | 'reload' | 'start' | 'stop' | 'systemctl') => async () => ({
-  command: (await import('../act/act.ts')).actionCommands[name],
+const actionLoader = (name: keyof typeof actionCommands) => async () => ({
+  command: (await import('../act/commands.ts')).actionCommands[name],
 });
 
 const COMMAND_TABLE = {
@@ -16,6 +17,10 @@ const COMMAND_TABLE = {
   start: { summary: 'start a service, or all services of a node', load: actionLoader('start') },
   stop: { summary: 'stop a service or node; it stays stopped', load: actionLoader('stop') },
   systemctl: { summary: 'enable, kill and the other verbs of systemctl', load: actionLoader('systemctl') },
+  run: { summary: 'run a shell command on nodes, or patch them one at a time', load: actionLoader('run') },
+  reboot: { summary: 'reboot nodes, and watch them come back', load: actionLoader('reboot') },
+  drain: { summary: 'take a node or a service out of its load balancers', load: actionLoader('drain') },
+  undrain: { summary: 'put a drained node or service back', load: actionLoader('undrain') },
   maintenance: {
     summary: 'add, list or remove maintenance, which silences alerts',
     load: () => import('../maintenance.ts'),

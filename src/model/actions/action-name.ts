@@ -6,7 +6,7 @@ import { plural, sentenceList } from '../text/phrases.ts';
 import { shellQuote, withClusterFlags } from '../text/shell-quote.ts';
 import { serviceByUnit } from '../topology/graph.ts';
 import type { Topology, UnitName } from '../topology.ts';
-import { isBuiltInReboot } from './custom-command.ts';
+import { isBuiltInReboot, isPatch } from './custom-command.ts';
 import { commandFor, verbs } from './verbs.ts';
 
 /** "chainfire@node02", "flaredb-cluster-join@node03", "node02". */
@@ -47,6 +47,7 @@ const NODE_PREFIXES = { services: 'all services on ', units: 'all on ', 'boot-ta
 /** "Restart chainfire on node02", "Stop all services on node02", "Bring up node02". */
 export const actionTitle = (action: ActionRequest & Pick<Plan, 'isJob'>): string => {
   const { target, customCommand, isJob } = action;
+  if (isPatch(customCommand)) return `Patch ${target.node} with ${customCommand?.name}`;
   if (customCommand !== undefined)
     return `${isBuiltInReboot(customCommand) ? 'Reboot' : `Run ${customCommand.name} on`} ${target.node}`;
   if (isJob) return `Run ${targetPhrase(target)} now`;

@@ -274,7 +274,7 @@ export const commandFor = (verb: Verb): string => {
   if (verb !== 'reload' && SYSTEMCTL_VERBS.some((sharedVerb) => sharedVerb === verb))
     return `plasmatop systemctl ${verb}`;
   if (verb === 'rerun') return 'plasmatop restart';
-  if (verb === 'bring-up' || verb === 'undrain') return 'plasmatop start';
+  if (verb === 'bring-up') return 'plasmatop start';
   return `plasmatop ${verb}`;
 };
 

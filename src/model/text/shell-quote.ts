@@ -18,7 +18,7 @@ export const remoteCommand = (argv: readonly string[]): string => argv.map(shell
 
 /** The start of a command of plasmatop that works on a cluster. A request for help needs no cluster. */
 const CLUSTER_COMMAND =
-  /\bplasmatop (?=(?:status|logs|restart|start|stop|systemctl|maintenance|discover|doctor|record|metrics)\b(?![\w -]{0,200}--help))/gu;
+  /\bplasmatop (?=(?:status|logs|restart|start|stop|systemctl|undrain|maintenance|discover|doctor|record|metrics)\b(?![\w -]{0,200}--help))/gu;
 
 /** Adds the flags that chose the cluster to each command of plasmatop in our own text, so that it can be pasted. */
 export const withClusterFlags = (text: string, clusterFlags?: string): string =>

@@ -1,6 +1,6 @@
 /**
- * Reads the versions of a node's services, and finds the updates that wait for a restart or a reboot. Only root may see
- * which files a process has mapped, so the times of the files are compared with that of its start instead.
+ * Reads the versions of a node's services, and finds the updates that wait for a restart or a reboot. The times of a
+ * unit's own files are compared with that of its start, which needs no rights.
  */
 
 import { basename } from 'node:path';
@@ -11,10 +11,11 @@ import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { isSystemUnit, isUnitGlob } from '../../model/topology/service-units.ts';
 import { hasProcesses } from '../../model/unit-state.ts';
-import type { NodeVersions } from '../../model/versions.ts';
+import type { NodeVersions, UnitVersion } from '../../model/versions.ts';
 import type { Lines } from '../collect/parts.ts';
 import type { NodeShell } from '../collect/shell.ts';
 import { LIST_PROCESSES } from '../host/activity.ts';
+import { LIBRARY_PLACES, type LibraryRequest, readLibraries } from './libraries.ts';
 import { describeUnits, findManifestParts, isInNixStore, nixPackage, statFiles } from './manifest.ts';
 import { INTERPRETER, isPlainPath } from './unit-files.ts';
 
@@ -93,6 +94,7 @@ export const readVersions = async (
   shell: NodeShell,
   snapshot: NodeUnits,
   clock: Clock,
+  libraryRequest: LibraryRequest = { access: undefined },
 ): Promise<NodeVersions | undefined> => {
   const units = snapshot.units.filter(
     ({ unit }) => unit.endsWith('.service') && isSystemUnit(unit) && !isUnitGlob(unit),
@@ -116,7 +118,7 @@ export const readVersions = async (
   const unitParts = await findManifestParts(shell, unitFiles, host.etcEntries);
   const bootFiles = (await shell.lines(['ls', '/boot'])) ?? [];
   const paths = unitParts?.units.flatMap(({ parts }) => parts.map(({ path }) => path));
-  const stats = paths && (await statFiles(shell, [...bootPaths(bootFiles), ...paths]));
+  const stats = paths && (await statFiles(shell, [...bootPaths(bootFiles), ...LIBRARY_PLACES, ...paths]));
   if (unitParts === undefined || stats === undefined) return undefined;
   const hasChanged = ({ path, role }: ManifestPart, index: number): boolean => {
     if (isInNixStore(path, host.etcEntries))
@@ -126,7 +128,20 @@ export const readVersions = async (
       );
     return (stats.get(path)?.changedMs ?? 0) > host.bootMs + loadedAtMs(role, units[index]);
   };
+  const changedMs = Math.max(...LIBRARY_PLACES.map((path) => stats.get(path)?.changedMs ?? 0));
+  const libraries = await readLibraries(shell, { processes, bootMs: host.bootMs, changedMs }, libraryRequest);
+  const changedFiles = (parts: readonly ManifestPart[], index: number): UnitVersion['changed'] => {
+    const { unit, id = unit } = units[index] ?? {};
+    const own = parts.filter((part) => hasChanged(part, index));
+    const path = libraries?.users.find((user) => user.unit === id)?.path;
+    return path === undefined || own.some((part) => part.path === path)
+      ? own
+      : [...own, { path, role: 'library' }];
+  };
+  const mayUseOldLibrary = (index: number): boolean =>
+    libraries === undefined && changedMs > host.bootMs + loadedAtMs('program', units[index]);
   return {
+    libraries,
     bootId: snapshot.bootId,
     kernel: host.kernel,
     rebootReason: rebootReasonIn(stats, host.bootMs),
@@ -134,9 +149,11 @@ export const readVersions = async (
       unit: units[index]?.unit ?? '',
       invocation: units[index]?.invocation,
       package: owner && pick(owner, 'name', 'version'),
-      changed: parts.filter((part) => hasChanged(part, index)),
+      changed: changedFiles(parts, index),
       isPartial:
-        isPartial || parts.some(({ path }) => !stats.has(path) || isInNixStore(path, host.etcEntries)),
+        isPartial ||
+        mayUseOldLibrary(index) ||
+        parts.some(({ path }) => !stats.has(path) || isInNixStore(path, host.etcEntries)),
     })),
   };
 };

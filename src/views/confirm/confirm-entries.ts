@@ -22,7 +22,7 @@ import { combinedImpact, knownImpact } from '../../diagnose/what-if/sentence.ts'
 import type { Tone } from '../../hooks/screen/theme.ts';
 import type { Plan, QuorumForecast } from '../../model/action.ts';
 import { actionName, pendingJobText, unitLabel } from '../../model/actions/action-name.ts';
-import { type CustomCommand, isAdHoc } from '../../model/actions/custom-command.ts';
+import { isAdHoc } from '../../model/actions/custom-command.ts';
 import { polkitWarning } from '../../model/actions/permissions.ts';
 import { singlePlanOf } from '../../model/actions/rollouts.ts';
 import { verbs } from '../../model/actions/verbs.ts';
@@ -39,12 +39,13 @@ import { ONLY_TARGET } from '../../state/resolve-target.ts';
 import { roleText } from '../../state/roles.ts';
 import type { ActionDialog, AppState } from '../../state/state.ts';
 import { bootTone } from '../first-boot/boot-labels.ts';
-import { commandEntries, type Detail, type Entry, labelledEntries, optionalEntry } from './entry.ts';
+import { type Detail, type Entry, labelledEntries, optionalEntry } from './entry.ts';
 import { erasedFileEntries } from './erased-file-entries.ts';
 import { oneShotEntries } from './one-shot-entries.ts';
 import { preparationEntries } from './preparation-entries.ts';
 import { propagationEntries } from './propagation-entries.ts';
-import { leftOutEntries, orderEntries, paceEntries, selectedStepEntries } from './rollout-entries.ts';
+import { orderEntries, paceEntries, selectedStepEntries } from './rollout-entries.ts';
+import { adHocEntries, patchEntries, runEntries } from './typed-command-entries.ts';
 
 type PlanDialog = Pick<
   ActionDialog,
@@ -312,32 +313,15 @@ const uncheckedEntries = ({ uncheckedNodes }: RolloutPlan): readonly Entry[] =>
     'flag',
   );
 
-/** Nothing can be forecast for an ad hoc command, so these entries say only where and how it runs. */
-const adHocEntries = (plan: RolloutPlan, command: CustomCommand, detail: Detail): readonly Entry[] => {
-  const plans = plan.steps.map((step) => step.plan);
-  const nodes = nodeRanges(plans.map(({ target }) => target.node));
-  const onlyReads = plans.length > 0 && plans.every(({ changes }) => changes.length === 0);
-  return [
-    ...hazardEntries(plans),
-    ...optionalEntry('safe', onlyReads ? 'This command only reads.' : undefined, 'ok'),
-    ...optionalEntry('nodes', plans.length > 1 ? `${nodes}, all at once` : nodes || undefined),
-    ...leftOutEntries(plan),
-    ...optionalEntry('timing', 'It has no time limit, and continues if you quit. :cancel ends it.'),
-    ...(detail === 'full'
-      ? commandEntries(plan, detail)
-      : optionalEntry('runs', command.adHocLine, 'strong')),
-  ];
-};
-
 /** Returns the entries, the most important first, and the commands last. */
 export const planEntries = (dialog: PlanDialog, state: AppState, detail: Detail): readonly Entry[] => {
   const { plan, recent = [] } = dialog;
   const targetNote = dialog.targetNote === ONLY_TARGET ? undefined : dialog.targetNote;
+  const plans = plan.steps.map((step) => step.plan);
   if (isAdHoc(plan.customCommand))
-    return [...refusalOrUpdateEntries(dialog), ...adHocEntries(plan, plan.customCommand, detail)];
+    return [...refusalOrUpdateEntries(dialog), ...hazardEntries(plans), ...adHocEntries(plan, detail)];
   const { cluster, facts } = state;
   const isBrief = detail === 'brief';
-  const plans = plan.steps.map((step) => step.plan);
   const singlePlan = singlePlanOf(plan);
   const interrupts = !singlePlan || verbs[singlePlan.verb].interrupts;
   const saferAlternative = singlePlan
@@ -345,6 +329,7 @@ export const planEntries = (dialog: PlanDialog, state: AppState, detail: Detail)
     : saferRolloutText(plans, cluster);
   return [
     ...refusalOrUpdateEntries(dialog),
+    ...patchEntries(plan),
     ...uncheckedEntries(plan),
     ...optionalEntry('retry', retryWarning(cluster, plans), 'flag'),
     ...(interrupts ? userImpactEntries(plan, cluster) : []),
@@ -381,7 +366,7 @@ export const planEntries = (dialog: PlanDialog, state: AppState, detail: Detail)
       ? [currentStateEntry(singlePlan, targetNote, state)]
       : []),
     ...(singlePlan || !isBrief ? clearedLimitEntries(plans, facts) : []),
-    ...commandEntries(plan, detail),
+    ...runEntries(plan, detail),
     ...selectedStepEntries(plan, dialog.selectedStep, cluster.topology),
   ];
 };

@@ -6,6 +6,7 @@
 import { resumesRestart } from '../../act/plan/stuck-stops.ts';
 import type { Plan } from '../../model/action.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
+import { isPatch } from '../../model/actions/custom-command.ts';
 import { singlePlanOf } from '../../model/actions/rollouts.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import type { RolloutPlan } from '../../model/rollout.ts';
@@ -85,6 +86,7 @@ export const propagationEntries = (
 ): readonly Entry[] => {
   const formatUnits: FormatUnits = (units) => unitsText(units, topology, detail);
   const plan = singlePlanOf(rollout);
+  if (isPatch(rollout.customCommand)) return [];
   if (rollout.customCommand?.reboots)
     return optionalEntry('effect', 'Everything on a node stops while it reboots.');
   if (plan === undefined) {

@@ -17,7 +17,7 @@ type Row = Record<'service' | 'name' | 'version' | 'pending' | 'note', string> &
   readonly nodes: readonly NodeName[];
 };
 
-const CAPTION = 'Programs, unit files and configuration are compared, but not libraries.';
+const CAPTION = 'Programs, unit files and configuration are compared. Libraries need root.';
 
 const pendingText = ({ changed }: UnitVersion): string => {
   const first = changed.find(({ role }) => role !== 'configuration') ?? changed[0];

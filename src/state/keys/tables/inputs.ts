@@ -1,6 +1,7 @@
 /** The keys of confirmations, of the palette and of text inputs. They are the same on every console. */
 
-import { planAdHoc, typedCommandLine, withCommandLine } from '../../ad-hoc.ts';
+import { isAdHoc } from '../../../model/actions/custom-command.ts';
+import { otherPaceRequest, planAdHoc, typedCommandLine, withCommandLine } from '../../ad-hoc.ts';
 import {
   acknowledgeChange,
   canConfirm,
@@ -132,6 +133,21 @@ export const DIALOG_KEYS = [
     titleNow: ({ ui: { dialog } }) => dialog?.kind === 'confirm' && dialog.plan.canaryMs === 0 && 'full wait',
     ...commandWithTarget(
       (state) => otherCanaryRequest(state) ?? 'this action has no canary',
+      (state, request) => withPlanRequest(withDialog(state), request),
+    ),
+  },
+  {
+    chords: ['ctrl-o'],
+    isKeyOptional: true,
+    command: 'one-at-a-time',
+    scopes: ['confirm', 'confirm-typed'],
+    title: 'one at a time',
+    help: 'Run the typed command as a patch: on one drained node at a time, with the restarts or the reboot that it needs. Or switch back. Asks first.',
+    footer: true,
+    when: (state) => otherPaceRequest(state) !== undefined,
+    titleNow: (state) => isAdHoc(otherPaceRequest(state)?.customCommand) && 'only the command',
+    ...commandWithTarget(
+      (state) => otherPaceRequest(state) ?? 'this is not a typed command',
       (state, request) => withPlanRequest(withDialog(state), request),
     ),
   },
