@@ -1,8 +1,9 @@
-/** Reads the facts that come from the audit file: maintenance, failed attempts, and what actions have left behind. */
+/** Reads the facts that come from the audit file: maintenance, and what actions are doing or have left behind. */
 
 import { failedAttemptsIn } from '../act/audit/failed-attempts.ts';
 import { drainsUnderWayIn, failedReloadsIn, leftDrainedIn } from '../act/audit/leftovers.ts';
 import { maintenanceIn, maintenanceObservations, ownStopsIn } from '../act/audit/maintenance-windows.ts';
+import { appliedChangesIn, ownRebootsIn } from '../act/audit/own-changes.ts';
 import { type AuditEntry, personOf } from '../act/audit/records.ts';
 import { currentOperator, thisProcess } from '../act/audit-file/audit.ts';
 import { readAuditSince } from '../act/audit-file/read.ts';
@@ -33,10 +34,7 @@ export const readAuditFacts = async (
   config: Config,
   nowMs: number,
   report: (problem: string) => void,
-  currentFacts?: Pick<
-    ClusterFacts,
-    'maintenance' | 'ownStops' | 'failedAttempts' | 'failedReloads' | 'leftDrained' | 'drainsUnderWay'
-  >,
+  currentFacts?: ClusterFacts,
 ): Promise<readonly Observation[]> => {
   const { entries, problem, isReported } = await readAuditSince(
     config.audit.file,
@@ -56,5 +54,7 @@ export const readAuditFacts = async (
     ...observationsOf('failedReloads', failedReloadsIn(entries, config), currentFacts?.failedReloads),
     ...observationsOf('leftDrained', drained, currentFacts?.leftDrained),
     ...observationsOf('drainsUnderWay', draining, currentFacts?.drainsUnderWay),
+    ...observationsOf('appliedChanges', appliedChangesIn(entries, config, nowMs), currentFacts?.appliedChanges),
+    ...observationsOf('ownReboots', ownRebootsIn(entries, config, isRunning), currentFacts?.ownReboots),
   ];
 };

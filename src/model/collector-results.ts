@@ -44,6 +44,8 @@ export const REPLACES_PREVIOUS: { readonly [Name in ResultName]: (result: NodeRe
   failedReloads: always,
   leftDrained: always,
   drainsUnderWay: always,
+  appliedChanges: always,
+  ownReboots: always,
   configTests: always,
   processStats: always,
   titles: always,

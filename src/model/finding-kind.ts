@@ -57,6 +57,7 @@ export type FindingKind =
   | 'no-primary'
   | 'no-requests'
   | 'not-installed'
+  | 'own-change'
   | 'port-filtered'
   | 'port-in-use'
   | 'port-mismatch'

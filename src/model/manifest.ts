@@ -11,6 +11,8 @@ const partSchema = z.object({
   changedMs: z.number().optional(),
   /** The file has changed since the main process of this run started. */
   isNewer: z.literal(true).optional(),
+  /** The running unit has not read the file since its change: neither at its start nor, for configuration, at a reload. */
+  isUnloaded: z.literal(true).optional(),
   /** The unit is down, and the file has changed since its last successful start. */
   isUntried: z.literal(true).optional(),
 });

@@ -4,7 +4,7 @@
  */
 
 import * as z from 'zod';
-import { failedAttemptSchema, failedReloadSchema } from './attempt-schema.ts';
+import { appliedChangeSchema, failedAttemptSchema, failedReloadSchema, ownRebootSchema } from './attempt-schema.ts';
 import { balancerPoolsSchema, balancerReadingSchema } from './backends.ts';
 import { stopAnswerSchema } from './before-stop.ts';
 import { blindSpotSchema } from './blind-spot.ts';
@@ -413,6 +413,9 @@ export const nodeResultsSchema = z.object({
   leftDrained: z.array(leftDrainedSchema),
   /** The names of the servers that unfinished actions on the node drain or put back. */
   drainsUnderWay: z.array(z.string()),
+  appliedChanges: z.array(appliedChangeSchema),
+  /** Has at most one entry. */
+  ownReboots: z.array(ownRebootSchema),
   processStats: processStatsSchema,
   titles: z.array(titleReadingSchema),
   /** Read when an action would interrupt a service that has `beforeStop`. */

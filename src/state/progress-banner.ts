@@ -178,10 +178,10 @@ const showsBootProgress = (state: AppState): boolean => {
   );
 };
 
-/** True if the plan stops or starts the subject's unit. */
+/** True if the plan stops or starts the subject's unit, or reboots its node. */
 const touches = (plan: Plan, cluster: Cluster, subject: Subject): boolean =>
   subjectNode(subject) === plan.target.node &&
-  touchedUnits(plan).includes(subjectUnitName(cluster, subject) ?? '');
+  (plan.customCommand?.reboots === true || touchedUnits(plan).includes(subjectUnitName(cluster, subject) ?? ''));
 
 /** True if the cause is a transient symptom of the services that the plans touch, or of their dependants. */
 const isSideEffectOf = (plans: readonly Plan[], cause: Finding, cluster: Cluster): boolean => {
@@ -213,7 +213,7 @@ const showsRolloutProgress = (rollout: Rollout, cluster: Cluster): boolean => {
   const { plan, startedAtMs } = rollout;
   const isOnHold = rollout.state === 'paused' || singleActionOf(rollout)?.phase === 'waiting';
   const isFix = plan.verb === 'fix';
-  const endsWhenHealthy = plan.verb === 'fix' || (verbs[plan.verb].needsHealth && !plan.customCommand);
+  const endsWhenHealthy = plan.verb === 'fix' || (verbs[plan.verb].needsHealth && plan.customCommand?.reboots !== false);
   if (isOnHold || !endsWhenHealthy) return false;
   // A fix accounts for the faults that its later steps will repair. Other rollouts explain only what they have begun.
   const steps = rollout.steps.filter(({ state }) => isFix || state !== 'waiting');
@@ -224,7 +224,9 @@ const showsRolloutProgress = (rollout: Rollout, cluster: Cluster): boolean => {
     (isFix && faultStartMs(cluster, cause, subject) < startedAtMs);
   const isExpected = (cause: Finding): boolean =>
     isSideEffectOf(plans, cause, cluster) ||
-    (cause.subjects.length > 0 && cause.subjects.every((subject) => isSubjectExpected(cause, subject)));
+    (cause.subjects.length > 0 &&
+      (isFix || !detectorOf(cause).blamesAction) &&
+      cause.subjects.every((subject) => isSubjectExpected(cause, subject)));
   // Errors of clients are expected during a restart. Errors of the restarted unit may mean a bad setting.
   const wasRestarted = (subject: Subject): boolean =>
     steps.some((step) => step.state === 'ended' && touches(step.plan, cluster, subject));

@@ -19,12 +19,13 @@ const asNumber = (value: unknown): number | undefined =>
 const asList = (value: unknown): readonly unknown[] =>
   Array.isArray(value) ? value.slice(0, MAX_ITEMS) : [];
 const asTextList = (value: unknown): readonly string[] => asList(value).map(asText);
-const asTextMap = (value: unknown): ReadonlyMap<string, string> =>
+const asMap = <Entry>(value: unknown, asEntry: (entry: unknown) => Entry): ReadonlyMap<string, Entry> =>
   new Map(
     Object.entries(isJsonObject(value) ? value : {})
       .slice(0, MAX_ITEMS)
-      .map(([key, entry]) => [asText(key), asText(entry)]),
+      .map(([key, entry]) => [asText(key), asEntry(entry)]),
   );
+const asTextMap = (value: unknown): ReadonlyMap<string, string> => asMap(value, asText);
 
 const operatorOf = (value: unknown): Operator => {
   const { name, sudoUser, sshConnection } = isJsonObject(value) ? value : {};
@@ -90,6 +91,7 @@ const entryOf = (fields: Fields, id: string, atMs: number): AuditEntry => {
     starts: asTextList(fields.starts),
     expectedMs: asNumber(fields.expectedMs) ?? 0,
     previousRuns: asTextMap(fields.previousRuns),
+    ...(fields.changedFiles !== undefined && { changedFiles: asMap(fields.changedFiles, asTextList) }),
     ...(fields.drains !== undefined && { drains: asTextList(fields.drains) }),
     untilMs: asNumber(fields.untilMs),
     ...(fields.cause === undefined ? {} : { cause: asText(fields.cause) }),

@@ -137,6 +137,8 @@ export type AuditRecord =
       readonly expectedMs: number;
       /** The InvocationIDs of all affected units before the command: empty if never run, absent if not known. */
       readonly previousRuns: Invocations;
+      /** For a reload or a restart: each of its units that worked, with the changed files that it is about to read. */
+      readonly changedFiles?: Readonly<Record<UnitName, readonly string[]>>;
       readonly configTests?: readonly ConfigTestResult[];
       /** The names of the servers that the action drains or puts back, and the commands that do so. */
       readonly drains?: readonly string[];
@@ -265,6 +267,7 @@ export type AuditEntry = RecordIdentity & {
   readonly starts: readonly UnitName[];
   readonly expectedMs: number;
   readonly previousRuns: ReadonlyMap<UnitName, string>;
+  readonly changedFiles?: ReadonlyMap<UnitName, readonly string[]>;
   /** The names of the servers that the action drains or puts back. */
   readonly drains?: readonly string[];
   /** When the maintenance window expires. */

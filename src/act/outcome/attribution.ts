@@ -3,7 +3,10 @@
  * log, or that of a proxy on its node, so the failures of one node say nothing against an action on another. Pure.
  */
 
+import { detectorOf } from '../../diagnose/detectors/list.ts';
+import { hasSubject, instanceSubject } from '../../model/finding.ts';
 import {
+  failingRequestsText,
   type FailingRequests,
   failedShareOf,
   failingRequests,
@@ -114,3 +117,17 @@ export const laterFailures = (
       ) && !peers.some(mayHaveOtherCause)
     );
   });
+
+/** Describes the fault if the diagnosis blames it on the plan's action, which began at `beganMs`. */
+export const blamedFaultText = (cluster: Cluster, { changes }: Plan, beganMs: number): string | undefined => {
+  const changed = changedInstances(cluster, changes);
+  const cause = cluster.causes.find(
+    (one) =>
+      detectorOf(one).blamesAction &&
+      one.sinceMs >= beganMs &&
+      changed.some((instance) => hasSubject(one, instanceSubject(instance))),
+  );
+  if (cause === undefined) return undefined;
+  const [failing] = failingRequests(cluster);
+  return failing ? failingRequestsText(failing, cluster) : `${cause.where} has failed since`;
+};

@@ -19,7 +19,7 @@ import { formatAge } from '../../model/text/durations.ts';
 import { allDependencies } from '../../model/topology/graph.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import { changedInstances } from '../plan/changed-instances.ts';
-import { frontsOf, isFaultOfPeers, newOwnFailures } from './attribution.ts';
+import { blamedFaultText, frontsOf, isFaultOfPeers, newOwnFailures } from './attribution.ts';
 import { type Waiting, waiting } from './settle.ts';
 import { hasWeakChecks } from './unit-status.ts';
 import { type Look, type Turn, type Verifier, worsened } from './verifier.ts';
@@ -173,6 +173,8 @@ export const requestVerifier: Verifier = (turn) => {
   return (look) => {
     const { cluster } = look;
     // Users pay for each further second, so failures that have outlasted two readings end the wait.
+    const blamedFault = blamedFaultText(cluster, plan, turn.baseline.beganMs);
+    if (blamedFault !== undefined) return { ...worsened(plan, blamedFault), isAboutRequests: true };
     const keepsFailing = blamedRequestsText(turn, cluster, endedMs + 2 * INTERVAL_MS) !== undefined;
     const wait = keepsFailing ? undefined : accessLogWait(turn, look, endedMs);
     if (wait !== undefined) return wait;

@@ -11,7 +11,7 @@ import type { NodeName } from '../../model/inventory.ts';
 import type { RolloutPlan } from '../../model/rollout.ts';
 import { serviceByName } from '../../model/topology/graph.ts';
 import { peerPortOf } from '../../model/topology/replication.ts';
-import { laterFailures } from '../outcome/attribution.ts';
+import { blamedFaultText, laterFailures } from '../outcome/attribution.ts';
 import { endedRunText, instanceFaultText, type Reached, workingParts } from '../outcome/last-look.ts';
 
 /** A step that has succeeded, with what worked in the cluster `end`, at its end. */
@@ -58,6 +58,8 @@ export const relapseText = (
   { action, end, runs, instances, isDisturbed }: ProvedStep,
   { before, touchedNodes, isOverdue }: RelapseScope,
 ): string | undefined => {
+  const blamedFault = blamedFaultText(cluster, action.plan, action.startedAtMs);
+  if (blamedFault !== undefined) return blamedFault;
   if (isDisturbed && !isOverdue) return undefined;
   const endedRun = isDisturbed ? undefined : endedRunText(cluster, runs, end.atMs);
   if (endedRun !== undefined) return endedRun;

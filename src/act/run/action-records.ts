@@ -1,5 +1,8 @@
 /** Builds the audit records of one action: its intent before the first command, and its outcome. Pure. */
 
+import { servicesWithFailures } from '../../diagnose/signals/requests.ts';
+import { passesChecks } from '../../model/health-conditions.ts';
+import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
 import type { Action, Plan } from '../../model/action.ts';
 import { displayedVerb, targetName } from '../../model/actions/action-name.ts';
 import type { Cluster } from '../../model/cluster.ts';
@@ -30,6 +33,25 @@ const invocationsOf = ({ facts }: Cluster, plan: Plan): Readonly<Record<UnitName
     }),
   );
 
+const MAX_RECORDED_PATHS = 10;
+
+/** Returns the `changedFiles` of an intent. A reload reads no new program or unit file. */
+const changedFilesOf = (cluster: Cluster, { verb, target, units }: Plan) => {
+  const failingIds = servicesWithFailures(cluster).flatMap(({ failures }) =>
+    failures.map(({ instance }) => instance.id),
+  );
+  const entries = (verb === 'reload' || verb === 'restart' ? units : []).flatMap((unit) => {
+    const [instance] = instancesWithUnits(cluster, target.node, [unit]);
+    if (instance === undefined || !passesChecks(instance) || failingIds.includes(instance.id)) return [];
+    const { parts = [] } = cluster.facts.manifest.get(target.node)?.units.find((one) => one.unit === unit) ?? {};
+    const paths = parts.flatMap(({ path, role, isUnloaded }) =>
+      isUnloaded && (verb === 'restart' || role === 'configuration') ? path : [],
+    );
+    return [[unit, paths.slice(0, MAX_RECORDED_PATHS)] as const];
+  });
+  return entries.length === 0 ? undefined : Object.fromEntries(entries);
+};
+
 const commonFields = (
   { inventory, clock }: Recorder,
   { id, plan, part, reason }: RecordedAction,
@@ -52,6 +74,7 @@ export const intentRecord = (recorder: Recorder, action: RecordedAction): AuditR
     ...commonFields(recorder, action),
     ...pick(plan, 'propagatesTo', 'starts', 'expectedMs'),
     previousRuns: invocationsOf(recorder.cluster(), plan),
+    changedFiles: changedFilesOf(recorder.cluster(), plan),
     configTests: configTests.length > 0 ? configTests : undefined,
     drains: plan.drains?.map(({ name }) => name),
     drainCommands: plan.drains?.flatMap(drainCommandLines),

@@ -13,6 +13,7 @@ import type { RemotePageLine, RemotePageRequest } from '../../model/remote-page.
 import { allNodesPhrase, listNodes } from '../../model/text/name-lists.ts';
 import { redact } from '../../model/text/redact.ts';
 import { sanitiseBlock } from '../../model/text/sanitise.ts';
+import { isUp } from '../../model/unit-state.ts';
 import { type FileText, readFile } from '../../observe/collect/read-file.ts';
 import { shellOn } from '../../observe/collect/shell.ts';
 import { readManifest } from '../../observe/software/manifest.ts';
@@ -25,7 +26,7 @@ const LINE_CHARS = 400;
 /** The maximum edit distance. The time that a diff takes grows with its square. */
 const EDITS_MAX = 400;
 
-type NodeSample = UnitOnNode & { readonly connection: SshConnection };
+type NodeSample = UnitOnNode & { readonly connection: SshConnection; readonly isRunning: boolean };
 /** The nodes that share a value of a trait. `nodes` is their label; the file is read from the first of them. */
 type ValueGroup = {
   readonly nodes: string;
@@ -115,6 +116,23 @@ const unreadableNotes = (trait: Trait, samples: readonly NodeSample[]): readonly
     : [note(`The account could not read ${titleOf(trait)} on ${listNodes(nodes)}.`)];
 };
 
+/** For each file that some running instance has not read since its change: which nodes have loaded it, and which not. */
+const loadingLines = (samples: readonly NodeSample[]): readonly RemotePageLine[] => {
+  const parts = samples.flatMap(({ node, manifest, isRunning }) =>
+    isRunning ? manifest.parts.map((part) => ({ ...part, node })) : [],
+  );
+  const lines = [...Map.groupBy(parts, ({ path }) => path)].flatMap(([path, copies]) => {
+    const nodesWith = (isUnloaded: true | undefined): string =>
+      listNodes(copies.flatMap((copy) => (copy.isUnloaded === isUnloaded ? copy.node : [])).toSorted());
+    if (!copies.some(({ isUnloaded }) => isUnloaded)) return [];
+    const loaded = nodesWith(undefined) === '' ? '' : `loaded on ${nodesWith(undefined)}, but `;
+    return { text: `${path} is ${loaded}not yet loaded on ${nodesWith(true)}.` };
+  });
+  return lines.length > 0 || parts.length === 0
+    ? lines
+    : [note('Each running instance has loaded the files that are on its disk.')];
+};
+
 const summaryText = (differingTraits: readonly Trait[], scopeText: string, isIncomplete: boolean): string => {
   if (differingTraits.length > 0)
     return `Differences between ${scopeText}: ${differingTraits.map(({ name }) => name).join(', ')}.`;
@@ -135,6 +153,7 @@ const comparisonLines = async (
   );
   const lines: RemotePageLine[] = [
     { text: summaryText(differingTraits, scopeText, unreadableLines.length > 0 || isPartial) },
+    ...loadingLines(samples),
     ...unreadableLines,
     ...(isPartial ? [note('Not all files of its configuration were compared.')] : []),
   ];
@@ -199,9 +218,12 @@ export const readDifferences = async (
           ? preferredUnit
           : unitNameAt(cluster, member);
       if (connection === undefined || unit === undefined) return [];
-      const { units = [], kernel } = (await readManifest(shellOn(connection), [unit], systemClock)) ?? {};
-      const enablement = unitOn(cluster, node, unit)?.unitFile;
-      return units.map((manifest) => ({ node, connection, manifest, kernel, enablement }));
+      const snapshot = cluster.facts.units.get(node);
+      const { units = [], kernel } =
+        (await readManifest(shellOn(connection), [unit], systemClock, undefined, [unit], snapshot)) ?? {};
+      const facts = unitOn(cluster, node, unit);
+      const common = { node, connection, kernel, enablement: facts?.unitFile, isRunning: isUp(facts) };
+      return units.map((manifest) => ({ ...common, manifest }));
     }),
   );
   const samples = samplesPerMember.flat();

@@ -147,6 +147,8 @@ type DetectorFlags = {
   readonly isDeliberate?: true;
   /** A recent change is the likely reason, so its reversal is proposed before the cause's own steps. */
   readonly suggestsUndo?: true;
+  /** The cause is an action on its subjects, so a rollout that has changed one of them stops at once. */
+  readonly blamesAction?: true;
   /** Set for a fault that an earlier cause leaves behind. Incident reports list it under that cause with this text. */
   readonly aftermath?: string;
   /** The delay before a notification, ms, in place of the usual one. */

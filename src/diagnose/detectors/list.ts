@@ -21,6 +21,7 @@ import { logErrors, loggedCause, silentLog } from './log-errors.ts';
 import { nameFailure } from './names.ts';
 import { NETWORK_DETECTORS } from './network.ts';
 import { NODE_DETECTORS } from './nodes.ts';
+import { ownChange } from './own-changes.ts';
 import { PROGRESS_DETECTORS } from './progress.ts';
 import { recovering } from './recovering.ts';
 import { recurring } from './recurring.ts';
@@ -60,6 +61,7 @@ export const DETECTORS: readonly Detector[] = [
   ...INTERNAL_FAULT_DETECTORS,
   ...LIMIT_DETECTORS,
   stalledService,
+  ownChange,
   loggedCause,
   ...CHECK_DETECTORS,
   recurring,

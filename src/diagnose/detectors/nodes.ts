@@ -19,6 +19,7 @@ import { shortestTimeoutMs } from '../../model/topology/check-schedule.ts';
 import { isOverloaded } from '../health/host-faults.ts';
 import { tightestQuorum } from '../health/rollup.ts';
 import { hostFaultText, SLOW_LINK, UNOBSERVABLE_IMPACT_TEXT } from '../reasons/host-text.ts';
+import { ownRebootOf } from '../signals/own-changes.ts';
 import type { Proposal } from '../steps/proposal.ts';
 import { manualStep } from '../steps/proposal.ts';
 import type { Detection, Detector } from './detector.ts';
@@ -29,8 +30,27 @@ const blameNodes = (nodes: readonly NodeState[], cluster: ClusterHealth) => ({
   covers: nodes.flatMap(({ name }) => instancesOn(cluster, name)),
 });
 
+/** The nodes whose absence plasmatop's own reboot does not explain. */
+const otherNodes = (cluster: ClusterHealth): readonly NodeState[] =>
+  [...cluster.nodes.values()].filter(({ name }) => ownRebootOf(cluster, name) === undefined);
+
+/** The action reports whether the node comes back in time, so there is nothing to check or repair until then. */
+const rebootingNodes = (cluster: ClusterHealth): readonly Detection[] =>
+  [...cluster.nodes.values()].flatMap((node): Detection | [] => {
+    const reboot = ownRebootOf(cluster, node.name);
+    if (reboot === undefined) return [];
+    return {
+      ...blameNodes([node], cluster),
+      verdict: 'degraded',
+      priority: 'node-lost',
+      variant: 'reboot',
+      why: `${reboot.by} is rebooting it`,
+      summary: `${node.name} is rebooting.`,
+    };
+  });
+
 const unreachableNodes = (cluster: ClusterHealth): readonly Detection[] => {
-  const nodes = [...cluster.nodes.values()].filter(({ reachable, power }) => !reachable && !power);
+  const nodes = otherNodes(cluster).filter(({ reachable, power }) => !reachable && !power);
   if (nodes.length === 0) return [];
   const blame = blameNodes(nodes, cluster);
   const instanceCount = blame.covers.length;
@@ -75,7 +95,7 @@ const unreachableNodes = (cluster: ClusterHealth): readonly Detection[] => {
 
 /** Reports the nodes that boot or shut down. No repair is proposed: they come back, or turn out to be unreachable. */
 const bootingOrStoppingNodes = (cluster: ClusterHealth): readonly Detection[] => {
-  const nodes = [...cluster.nodes.values()].filter(({ reachable, power }) => !reachable && power);
+  const nodes = otherNodes(cluster).filter(({ reachable, power }) => !reachable && power);
   if (nodes.length === 0) return [];
   const isWholeCluster = nodes.length === cluster.nodes.size;
   const stoppingCount = nodes.filter(({ power }) => power === 'stopping').length;
@@ -168,7 +188,7 @@ const timeoutTexts = (
  * path or the node as a whole is at fault.
  */
 const timedOutNodes = (cluster: ClusterHealth): readonly Detection[] => {
-  const nodes = [...cluster.nodes.values()].filter(({ overdue }) => overdue !== undefined);
+  const nodes = otherNodes(cluster).filter(({ overdue }) => overdue !== undefined);
   if (nodes.length === 0) return [];
   const names = nodes.map(({ name }) => name);
   const covers = names.flatMap((name) => instancesOn(cluster, name)).filter((one) => isOverdue(cluster, one));
@@ -234,10 +254,10 @@ export const NODE_DETECTORS: readonly Detector[] = [
     kind: 'booting',
     title: 'Node booting or shutting down',
     condition:
-      'No service of a node answers. Either systemd reports a shutdown, or ssh is down and checks have been refused for less than a minute.',
+      'plasmatop is rebooting a node, or no service of a node answers. In the second case, either systemd reports a shutdown, or ssh is down and checks have been refused for less than a minute.',
     isStarting: true,
     isInferred: true,
-    detect: bootingOrStoppingNodes,
+    detect: (cluster) => [...rebootingNodes(cluster), ...bootingOrStoppingNodes(cluster)],
   },
   {
     kind: 'checks-timing-out',

@@ -5,6 +5,7 @@ import type { ClusterHealth } from '../../model/cluster.ts';
 import { nodeSubject } from '../../model/finding.ts';
 import { nodesPhrase } from '../../model/text/name-lists.ts';
 import { sshFailures, sshFailureText } from '../reasons/ssh-text.ts';
+import { ownRebootOf } from '../signals/own-changes.ts';
 import type { Detection, Detector } from './detector.ts';
 
 /** Detects nodes whose state is unknown because ssh fails and no check gives an answer. */
@@ -68,7 +69,9 @@ export const failingSsh: Detector = {
   condition:
     'The ssh connection to a node fails. That is a warning if its services answer and ssh to another node works, and a symptom if no check shows the state of the node.',
   role: 'notice',
-  detect: (cluster) => {
+  detect: (wholeCluster) => {
+    const nodes = new Map([...wholeCluster.nodes].filter(([name]) => !ownRebootOf(wholeCluster, name)));
+    const cluster = nodes.size === wholeCluster.nodes.size ? wholeCluster : { ...wholeCluster, nodes };
     const [summary] = sshLines(cluster);
     return summary === undefined
       ? []

@@ -16,6 +16,8 @@ import { isDatabase } from '../../model/topology/replication.ts';
 import { isSystemUnit } from '../../model/topology/service-units.ts';
 import { serviceAt } from '../../model/topology/shared-unit-names.ts';
 import type { UnitName } from '../../model/topology.ts';
+import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
+import { hasProcesses, unitIn } from '../../model/unit-state.ts';
 import { defineCollector } from '../collect/collector.ts';
 import { type Command, type Lines, linesOf, numberedParts, type Parts } from '../collect/parts.ts';
 import type { NodeShell } from '../collect/shell.ts';
@@ -279,6 +281,16 @@ export const isInNixStore = (path: string, etcEntries: readonly string[]): boole
   isWithin(path, '/nix/store') ||
   (etcEntries.includes('/etc/NIXOS') && isWithin(path, '/etc/systemd/system'));
 
+/**
+ * When the unit last read a file of this role, on the node's monotonic clock, ms. A reload is a change of its state.
+ * Infinity for a unit without processes, so that no file counts as newer.
+ */
+export const loadedAtMs = (role: ManifestPart['role'], unit: UnitFacts | undefined): number => {
+  if (unit === undefined || !hasProcesses(unit)) return Infinity;
+  const isReloadable = role === 'configuration' && !unit.hasFailedReload;
+  return (isReloadable ? unit.stateChangeMs : undefined) ?? unit.activeEnterMs ?? Infinity;
+};
+
 /** A line of `sha256sum` has 64 digits and two spaces before the path. */
 const SUM_PATH_COLUMN = 66;
 
@@ -315,7 +327,8 @@ const readHashesAndStats = async (
 
 /**
  * Reads the manifest of the system units among `watchedUnits`. Undefined if there are none, or without an answer. Only
- * the programs of `hashedUnits` are hashed; the others have a hash if `cache` has one.
+ * the programs of `hashedUnits` are hashed; the others have a hash if `cache` has one. Without the node's
+ * `snapshot`, no file is marked as unloaded.
  */
 export const readManifest = async (
   shell: NodeShell,
@@ -323,6 +336,7 @@ export const readManifest = async (
   clock: Clock,
   cache: HashCache = { byStamp: new Map() },
   hashedUnits: readonly UnitName[] = watchedUnits,
+  snapshot?: NodeUnits,
 ): Promise<Manifest | undefined> => {
   const names = watchedUnits.filter(isSystemUnit);
   if (names.length === 0) return undefined;
@@ -343,7 +357,7 @@ export const readManifest = async (
   if (fileDetails === undefined) return undefined;
   const { hashOf, stats } = fileDetails;
 
-  const withHashAndTime = ({ path, role }: ManifestPart, unit: UnitFiles): ManifestPart => {
+  const withHashAndTime = ({ path, role }: ManifestPart, unit: UnitFiles, name = ''): ManifestPart => {
     const writtenMs = stats.get(path)?.changedMs ?? Number.NaN;
     // Times are compared because only root and the owner may read /proc/PID/exe.
     const isNewerThan = (startedMs = Infinity) =>
@@ -356,6 +370,7 @@ export const readManifest = async (
       hash: hashOf(path),
       changedMs,
       isNewer: isNewerThan(unit.startedMs),
+      isUnloaded: isNewerThan(loadedAtMs(role, unitIn(snapshot, name))),
       isUntried: isNewerThan(unit.lastStartedMs),
     };
   };
@@ -365,7 +380,7 @@ export const readManifest = async (
     units: units.map(({ owner, ...unit }, index) => ({
       unit: names[index] ?? '',
       invocation: unit.invocation,
-      parts: unit.parts.map((part) => withHashAndTime(part, unit)),
+      parts: unit.parts.map((part) => withHashAndTime(part, unit, names[index])),
       package: owner && { name: owner.name, version: owner.version },
       isProgramMissing: unit.isProgramMissing || undefined,
       isPartial: unit.isPartial || undefined,
@@ -373,9 +388,9 @@ export const readManifest = async (
   };
 };
 
-/** Whether the plan restarts a running unit, or starts a database. Any other repair is not delayed by reading files. */
+/** Whether the plan restarts or reloads a running unit, or starts a database. Any other repair is not delayed by reading files. */
 const dependsOnFiles = ({ verb, target, changes }: Plan, cluster?: Cluster): boolean =>
-  changesOfKind(changes, 'restart').some(({ origin }) => verb !== 'rerun' || origin !== 'named') ||
+  changesOfKind(changes, 'restart', 'reload').some(({ origin }) => verb !== 'rerun' || origin !== 'named') ||
   startedUnits(changes).some((unit) => cluster && isDatabase(serviceAt(cluster, target.node, unit)));
 
 export const manifestCollector = defineCollector({
@@ -402,6 +417,6 @@ export const manifestCollector = defineCollector({
     // Hashing an unrelated program, such as dockerd, would delay a routine restart by seconds. A fault needs them all.
     const isRoutine = plans.length > 0 && cluster?.causes.length === 0;
     const hashedUnits = isRoutine ? changedUnits(plans.flatMap(({ changes }) => changes)) : units;
-    return snapshot && readManifest(shell, units, clock, cache, hashedUnits);
+    return snapshot && readManifest(shell, units, clock, cache, hashedUnits, snapshot);
   },
 });

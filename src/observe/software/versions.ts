@@ -7,16 +7,15 @@ import { basename } from 'node:path';
 import type { Clock } from '../../lib/clock.ts';
 import { pick } from '../../model/collections.ts';
 import type { ManifestPart } from '../../model/manifest.ts';
-import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
+import type { NodeUnits } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { isSystemUnit, isUnitGlob } from '../../model/topology/service-units.ts';
-import { hasProcesses } from '../../model/unit-state.ts';
 import type { NodeVersions, UnitVersion } from '../../model/versions.ts';
 import type { Lines } from '../collect/parts.ts';
 import type { NodeShell } from '../collect/shell.ts';
 import { LIST_PROCESSES } from '../host/activity.ts';
 import { LIBRARY_PLACES, type LibraryRequest, readLibraries } from './libraries.ts';
-import { describeUnits, findManifestParts, isInNixStore, nixPackage, statFiles } from './manifest.ts';
+import { describeUnits, findManifestParts, isInNixStore, loadedAtMs, nixPackage, statFiles } from './manifest.ts';
 import { INTERPRETER, isPlainPath } from './unit-files.ts';
 
 /** Debian's and SUSE's packages create these files. */
@@ -78,16 +77,6 @@ const isOtherNixBuild = (runningPath: string, configuredPath: string): boolean =
   nixPackage(runningPath) !== undefined &&
   nixPackage(runningPath)?.name === nixPackage(configuredPath)?.name &&
   storeEntryOf(runningPath) !== storeEntryOf(configuredPath);
-
-/**
- * When the unit last read a file of this role, on the node's monotonic clock, ms. A reload is a change of its state.
- * Infinity for a unit without processes, so that no file counts as newer.
- */
-const loadedAtMs = (role: ManifestPart['role'], unit: UnitFacts | undefined): number => {
-  if (unit === undefined || !hasProcesses(unit)) return Infinity;
-  const isReloadable = role === 'configuration' && !unit.hasFailedReload;
-  return (isReloadable ? unit.stateChangeMs : undefined) ?? unit.activeEnterMs ?? Infinity;
-};
 
 /** Reads the system services of the snapshot. Resolves with undefined if the node does not answer completely. */
 export const readVersions = async (

@@ -16,6 +16,7 @@ import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import type { Plan } from '../../model/action.ts';
 import { displayedVerb, targetPhrase, unitLabel, verbPhrase } from '../../model/actions/action-name.ts';
+import { type CustomCommand, isPatch } from '../../model/actions/custom-command.ts';
 import { singlePlanOf } from '../../model/actions/rollouts.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import type { Verdict } from '../../model/cluster.ts';
@@ -115,10 +116,15 @@ const BootBanner = () => {
   );
 };
 
-export const stepText = (topology: Topology, plan: Plan): string =>
-  plan.verb === 'bring-up'
+/** Of the custom commands, only those that may reboot have a banner. */
+const rebootVerb = (command: CustomCommand): string => (isPatch(command) ? 'patch' : 'reboot');
+
+export const stepText = (topology: Topology, plan: Plan): string => {
+  if (plan.customCommand) return `${rebootVerb(plan.customCommand)} ${plan.target.node}`;
+  return plan.verb === 'bring-up'
     ? startText(topology, plan.starts, plan.target.node)
     : `${verbPhrase(displayedVerb(plan))} ${targetPhrase(plan.target)}`;
+};
 
 const stepVerdict = (step: RolloutStep): Verdict | undefined => {
   if (step.action !== undefined) return actionVerdict(step.action);
@@ -149,7 +155,12 @@ const Steps = ({ steps }: { readonly steps: readonly RolloutStep[] }) => {
   );
 };
 
-const rolloutActivityText = (topology: Topology, { verb, name, quorum, steps }: RolloutPlan): string => {
+const rolloutActivityText = (topology: Topology, plan: RolloutPlan): string => {
+  const { verb, customCommand, name, quorum, steps } = plan;
+  const singlePlan = singlePlanOf(plan);
+  if (customCommand)
+    return `${rebootVerb(customCommand)}ing ${singlePlan?.target.node ?? plural(steps.length, 'node')}`;
+  if (singlePlan) return `${verbs[displayedVerb(singlePlan)].progressive} ${targetPhrase(singlePlan.target)}`;
   if (verb !== 'fix') return `${verbs[verb].progressive} ${name}`;
   const lostQuorum = quorum.find(({ now, needed }) => now < needed);
   if (lostQuorum !== undefined) return `fixing ${serviceTitle(topology, lostQuorum.service)}'s quorum`;
@@ -165,9 +176,7 @@ const RolloutBanner = ({ rollout }: { readonly rollout: Rollout }) => {
   const { plan, steps, startedAtMs } = rollout;
   const elapsedMs = useSelector((state) => Math.max(0, displayedData(state).nowMs - startedAtMs));
   const singlePlan = singlePlanOf(plan);
-  const activity = singlePlan
-    ? `${verbs[displayedVerb(singlePlan)].progressive} ${targetPhrase(singlePlan.target)}`
-    : rolloutActivityText(topology, plan);
+  const activity = rolloutActivityText(topology, plan);
   const stepCount = steps.length > 1 ? `${actionCountText(rollout)}, ` : '';
   return (
     <>
