@@ -54,7 +54,11 @@ export const readAuditFacts = async (
     ...observationsOf('failedReloads', failedReloadsIn(entries, config), currentFacts?.failedReloads),
     ...observationsOf('leftDrained', drained, currentFacts?.leftDrained),
     ...observationsOf('drainsUnderWay', draining, currentFacts?.drainsUnderWay),
-    ...observationsOf('appliedChanges', appliedChangesIn(entries, config, nowMs), currentFacts?.appliedChanges),
+    ...observationsOf(
+      'appliedChanges',
+      appliedChangesIn(entries, config, nowMs),
+      currentFacts?.appliedChanges,
+    ),
     ...observationsOf('ownReboots', ownRebootsIn(entries, config, isRunning), currentFacts?.ownReboots),
   ];
 };

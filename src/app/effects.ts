@@ -12,7 +12,8 @@ import { readPage } from './remote-pages/read.ts';
 import type { ClusterSession } from './session.ts';
 
 /** The effects that only use the operator's terminal. They change no node, so they also work during a replay. */
-export type TerminalEffectKind = 'quit' | 'start-scenario' | 'suspend' | 'copy' | 'copy-diagnosis' | 'page';
+export type TerminalEffectKind =
+  'quit' | 'start-scenario' | 'switch-cluster' | 'suspend' | 'copy' | 'copy-diagnosis' | 'page';
 
 /** The effects that only a console can run: it has the terminal and the recording. */
 export type ConsoleEffectKind =

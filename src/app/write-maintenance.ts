@@ -21,7 +21,7 @@ export const writeMaintenance = async (
 ): Promise<string | undefined> => {
   const [objection] = policyObjections(policy, reason);
   if (objection !== undefined) return objection;
-  for (const { target, runs, cause } of scopes) {
+  for (const { target, runs, cause, lineKinds } of scopes) {
     const result = await audit.write({
       phase: 'outcome',
       id: randomUUID(),
@@ -39,6 +39,7 @@ export const writeMaintenance = async (
             untilMs: nowMs + forMs,
           }),
       cause,
+      lineKinds,
       previousRuns: runs && Object.fromEntries(runs),
     });
     if (!result.ok) return `${result.problem}; ${result.remedy}`;

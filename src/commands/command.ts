@@ -29,6 +29,11 @@ export type CommandContext<
   readonly network?: Network;
   /** Set by the demo. The console calls it with the scenario that the operator has chosen, and then closes. */
   readonly onScenario?: (name: string) => void;
+  /** The clusters to which the console can switch. `choose` returns why it cannot; otherwise the console closes. */
+  readonly otherClusters?: {
+    readonly names: readonly string[];
+    readonly choose: (name: string) => string | undefined;
+  };
   /** Aborted by the first SIGINT, SIGTERM or SIGHUP. */
   readonly stopped: AbortSignal;
   /**

@@ -47,8 +47,8 @@ export const command = defineCommand({
         ['fish', '~/.config/fish/completions/plasmatop.fish'],
       ],
       after:
-        'It completes commands, flags, their values, and the names of nodes, services and steps in your ' +
-        'configuration. It contacts no node.',
+        'It completes commands, flags, their values, and the names of your clusters and of their nodes, ' +
+        'services and steps. It contacts no node.',
     },
   ],
   examples: [

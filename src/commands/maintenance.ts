@@ -7,6 +7,7 @@ import { pollUntilSettled } from '../app/settle.ts';
 import { writeMaintenance } from '../app/write-maintenance.ts';
 import { saveClusterIdentity } from '../config/identity.ts';
 import type { Config } from '../config/types.ts';
+import { maintenanceScope } from '../diagnose/maintenance-scope.ts';
 import { localZone } from '../lib/clock.ts';
 import { targetName, targetShortName } from '../model/actions/action-name.ts';
 import type { Cluster } from '../model/cluster.ts';
@@ -17,7 +18,6 @@ import {
   activeMaintenance,
   DEFAULT_MAINTENANCE_MS,
   maintenanceNames,
-  maintenanceScope,
   maintenanceText,
 } from '../model/maintenance-windows.ts';
 import { formatAge } from '../model/text/durations.ts';

@@ -1,6 +1,6 @@
 /** Finds, reads and checks the configuration, and combines file, flags and defaults. Never throws. */
 
-import { dirname } from 'node:path';
+import { basename, dirname } from 'node:path';
 import type { Problem } from '../model/config-problem.ts';
 import { THIS_HOST } from '../model/inventory.ts';
 import type { AssembledConfig } from './assemble.ts';
@@ -13,12 +13,14 @@ import {
   leavesServicesToDiscovery,
   pathResolver,
 } from './load-inputs.ts';
-import { candidateFiles, knownFolders, requestedFile } from './paths.ts';
+import { clusterNames, requestedFile, requestedFiles } from './named-configs.ts';
+import { candidateFiles, knownFolders } from './paths.ts';
 import { createSafeFileReader, ONLY_SELF_AND_ROOT, readSafeText } from './safe-file.ts';
 import { configSchema } from './schema.ts';
 import { builtinTopology } from './topology/builtin.ts';
 import { loadCustomSoftware } from './topology/known-software.ts';
 import { loadTopology } from './topology/load.ts';
+import { suggestName } from './topology/names.ts';
 import { type LoadFailure, loadFailure, parseYaml } from './topology/parse-yaml.ts';
 import { trustState } from './trust.ts';
 import type { Config } from './types.ts';
@@ -63,11 +65,28 @@ export const loadConfig = (options: LoadOptions): AssembledConfig => {
 const refusal = (message: string, remedy: string, file?: string): LoadFailure =>
   loadFailure([{ file, path: '', message, remedy }]);
 
+const unreadableFile = (options: LoadOptions, path: string, reason: string): LoadFailure => {
+  const [, ...namedPaths] = options.found === undefined ? requestedFiles(options.file, options) : [];
+  if (namedPaths.length > 0 && reason === 'no such file') {
+    const names = clusterNames(options);
+    const remedy = names.length > 0 ? suggestName(basename(path), names) : 'write one of these files';
+    return refusal(
+      `no configuration is called ${basename(path)}; looked for ${namedPaths.join(', ')}`,
+      remedy,
+    );
+  }
+  const remedy =
+    reason === 'permission denied'
+      ? `make ${path} readable, or name another file with --config`
+      : 'name a configuration with --config, or write one there';
+  return refusal(`cannot be read: ${reason}`, remedy, path);
+};
+
 const findFile = (
   options: LoadOptions,
 ): { readonly ok: true; readonly file?: ConfigSource } | LoadFailure => {
   const requestedPath = requestedFile(options.file, options);
-  const fixedPath = requestedPath ?? options.found;
+  const fixedPath = options.found ?? requestedPath;
   const [currentFolderPath = '', ...standardPaths] = candidateFiles(options);
   const candidates = fixedPath === undefined ? [currentFolderPath, ...standardPaths] : [fixedPath];
   for (const path of candidates) {
@@ -84,13 +103,8 @@ const findFile = (
         path,
       );
     // A file that exists but cannot be read must not be skipped: the next one may be for another cluster.
-    if (fixedPath !== undefined || content.reason !== 'no such file') {
-      const remedy =
-        content.reason === 'permission denied'
-          ? `make ${path} readable, or name another file with --config`
-          : 'name a configuration with --config, or write one there';
-      return refusal(`cannot be read: ${content.reason}`, remedy, path);
-    }
+    if (fixedPath !== undefined || content.reason !== 'no such file')
+      return unreadableFile(options, path, content.reason);
   }
   if ((options.nodes ?? options.inventoryFile) !== undefined || options.orThisHost) return { ok: true };
   return refusal(

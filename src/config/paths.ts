@@ -1,5 +1,5 @@
 /** Determines where the configuration is searched for and where the audit and other state are stored. Reads no file. */
-import { dirname, isAbsolute, join, resolve } from 'node:path';
+import { dirname, isAbsolute, join } from 'node:path';
 import type { STATE_NAMES } from '../lib/state-folder.ts';
 
 export type Environment = {
@@ -13,12 +13,6 @@ export const CONFIG_FILE = 'plasmatop.yaml';
 /** As XDG requires, a variable with a relative path counts as unset. */
 const xdg = (value: string | undefined, fallback: string): string =>
   value !== undefined && isAbsolute(value) ? value : fallback;
-
-/** The file named by flag or environment; it must exist. */
-export const requestedFile = (flag: string | undefined, { env, cwd }: Environment): string | undefined => {
-  const path = flag ?? (env.PLASMATOP_CONFIG || undefined);
-  return path === undefined ? undefined : resolve(cwd, path);
-};
 
 /** The files to try when none was named; the first that exists is used. */
 export const candidateFiles = ({ env, cwd, home }: Environment): string[] => [

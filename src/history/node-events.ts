@@ -6,13 +6,15 @@
 
 import { changeText } from '../diagnose/clues/changes.ts';
 import { firstStartMs } from '../diagnose/clues/related-changes.ts';
+import { mutingWindow } from '../diagnose/signals/log-errors.ts';
 import { templateOf } from '../logs/line-kind.ts';
 import { startsOrStopsUnits } from '../logs/sudo-commands.ts';
+import type { ActionTarget } from '../model/action.ts';
 import { unitLabel } from '../model/actions/action-name.ts';
 import type { Cluster, ClusterEvent } from '../model/cluster.ts';
 import type { NodeName } from '../model/inventory.ts';
 import type { NewLine } from '../model/log.ts';
-import { changesOn, nodeAtAddress } from '../model/lookup.ts';
+import { changesOn, membersOf, nodeAtAddress } from '../model/lookup.ts';
 import type { Change, Changes } from '../model/node-changes.ts';
 import { serviceAt } from '../model/topology/shared-unit-names.ts';
 import type { UnitName } from '../model/topology.ts';
@@ -220,3 +222,19 @@ export const nodeEvents = (cluster: Cluster): readonly NodeEvent[] =>
   )
     .map(eventOf)
     .toSorted((a, b) => b.atMs - a.atMs);
+
+/** Where the log line of an event may appear: on every instance of its service, or else on its nodes. */
+export const lineTargetsOf = (cluster: Cluster, { report }: NodeEvent): readonly ActionTarget[] => {
+  const service = serviceAt(cluster, report.node, report.unit ?? '')?.name;
+  return service === undefined
+    ? report.nodes.map((node) => ({ kind: 'node', node }))
+    : membersOf(cluster, service).map(({ node }) => ({ kind: 'instance', service, node }));
+};
+
+/** Whether the event is a log line whose very kind is muted on each of its nodes. */
+export const isMutedLine = (cluster: Cluster, event: NodeEvent): boolean =>
+  event.report.line !== undefined &&
+  lineTargetsOf(cluster, event).every(
+    (target) =>
+      !event.report.nodes.includes(target.node) || mutingWindow(cluster, target, event.reason)?.lineKinds,
+  );

@@ -6,6 +6,7 @@
 
 import { logErrors } from '../diagnose/detectors/log-errors.ts';
 import { isAgeUnknown } from '../diagnose/reasons/cause-text.ts';
+import { mutingWindow } from '../diagnose/signals/log-errors.ts';
 import { templateOf } from '../logs/line-kind.ts';
 import { ERROR, WARNING } from '../logs/log-types.ts';
 import type { Cluster, ClusterEvent } from '../model/cluster.ts';
@@ -14,7 +15,7 @@ import type { NodeName } from '../model/inventory.ts';
 import { activeIncidentOf } from '../model/lookup.ts';
 import { sortByScores } from '../model/sort-by-scores.ts';
 import { EVIDENCE_LEAD_MS, type EvidenceEvent, evidenceEvents, isEvidence } from './evidence-events.ts';
-import { BURST_MS, isNodeEvent, type NodeEvent, nodeEvents } from './node-events.ts';
+import { BURST_MS, isMutedLine, isNodeEvent, type NodeEvent, nodeEvents } from './node-events.ts';
 
 export type NewsEntry = {
   readonly event: NodeEvent | EvidenceEvent;
@@ -213,6 +214,14 @@ const byImportance = (
   return sortByScores(ranked, (entry) => [-(rounds.get(entry) ?? 0)]);
 };
 
+const quotesMutedLine = (
+  cluster: Cluster,
+  { evidence: { quote, nodes, source = '' } }: EvidenceEvent,
+): boolean =>
+  quote !== undefined &&
+  nodes.length > 0 &&
+  nodes.every((node) => mutingWindow(cluster, { kind: 'instance', service: source, node }, quote)?.lineKinds);
+
 /** Returns all entries of the list, the most important first. `events` are those of `cluster`, in any order. */
 export const rankedNews = (cluster: Cluster, events: readonly ClusterEvent[]): readonly NewsEntry[] => {
   const window = newsWindowOf(cluster);
@@ -221,8 +230,10 @@ export const rankedNews = (cluster: Cluster, events: readonly ClusterEvent[]): r
     events
       .filter(({ atMs }) => atMs >= fromMs && atMs <= cluster.atMs)
       .flatMap((event) => {
-        if (isEvidence(event)) return evidenceEntry(event);
-        return isNodeEvent(event) && !event.report.isRoutine ? nodeEntry(event) : [];
+        if (isEvidence(event)) return quotesMutedLine(cluster, event) ? [] : evidenceEntry(event);
+        return isNodeEvent(event) && !event.report.isRoutine && !isMutedLine(cluster, event)
+          ? nodeEntry(event)
+          : [];
       }),
   );
   const ageMs = ({ atMs }: NewsEntry): number => cluster.atMs - atMs;

@@ -54,3 +54,6 @@ export const hashOf = (id: string): string => {
   const hash = [...id].reduce((sum, char) => Math.imul(sum ^ char.charCodeAt(0), 0x1000193), 0x811c9dc5);
   return (hash >>> 0).toString(16);
 };
+
+/** Identifies the kind of a line in the audit log, which must not hold the line itself. */
+export const lineKindOf = (text: string): string => hashOf(templateOf(messageOf(text)));

@@ -13,13 +13,17 @@ export const maintenanceSchema = z.object({
   stoppedMs: z.number().optional(),
   /** The kind of cause that the target had. Other kinds are not covered. */
   cause: z.string().optional(),
+  /** If set, the window covers only the log lines of these kinds: see `lineKindOf`. */
+  lineKinds: z.array(z.string()).optional(),
 });
 export type Maintenance = Shape<typeof maintenanceSchema>;
+
+export type MaintenanceScope = Pick<Maintenance, 'target' | 'runs' | 'cause' | 'lineKinds'>;
 
 /** A request to begin maintenance for `forMs`. Without `forMs`, the maintenance on these targets ends. */
 export type MaintenanceRequest = {
   /** One window is opened for each scope. */
-  readonly scopes: readonly Pick<Maintenance, 'target' | 'runs' | 'cause'>[];
+  readonly scopes: readonly MaintenanceScope[];
   readonly forMs?: number;
   readonly reason?: string;
 };

@@ -3,16 +3,16 @@
  * verdict, vote or impact. A run is one start of a unit, identified by systemd's InvocationID.
  */
 
-import type { ActionTarget } from './action.ts';
 import { targetName } from './actions/action-name.ts';
 import type { Cluster, ClusterHealth } from './cluster.ts';
 import { hasSubject, isSameSubject, type Subject } from './finding.ts';
 import type { NodeName } from './inventory.ts';
-import { subjectUnit, subjectUnitName, unitOn } from './lookup.ts';
+import { subjectUnitName, unitOn } from './lookup.ts';
 import type { Maintenance, MaintenanceRequest } from './maintenance-schema.ts';
 import type { UnitFacts } from './observation.ts';
 import { formatDateTime } from './text/durations.ts';
 import { listNames } from './text/name-lists.ts';
+import { plural } from './text/phrases.ts';
 import type { TimeZone } from './text/time-zone.ts';
 import type { UnitName } from './topology.ts';
 import { hasFailed, isIdle, isUp, wasStartJobDropped } from './unit-state.ts';
@@ -63,8 +63,10 @@ const maintenanceOnNode = (cluster: FactsAtTime, node: NodeName): readonly Maint
 
 type WithFindings = ClusterHealth & Partial<Pick<Cluster, 'causes' | 'warnings'>>;
 
-const causeKind = ({ causes = [], warnings = [] }: WithFindings, subject: Subject): string | undefined =>
-  [...causes, ...warnings].find((cause) => hasSubject(cause, subject))?.kind;
+export const causeKind = (
+  { causes = [], warnings = [] }: WithFindings,
+  subject: Subject,
+): string | undefined => [...causes, ...warnings].find((cause) => hasSubject(cause, subject))?.kind;
 
 export const activeMaintenance = (cluster: FactsAtTime): readonly Maintenance[] =>
   [...cluster.facts.maintenance.keys()].flatMap((node) => maintenanceOnNode(cluster, node));
@@ -83,16 +85,17 @@ export const isOwnStop = (cluster: FactsAtTime, node: NodeName, unit: UnitName):
 
 /**
  * The maintenance that covers the subject. A fault of a group as a whole is never covered. `kind` is the kind of the
- * finding; by default, that of the subject's cause or warning.
+ * finding; by default, that of the subject's cause or warning. `lineKind` is that of a log line, if the fault is one.
  */
 export const maintenanceFor = (
   cluster: WithFindings,
   subject: Subject,
   kind?: string,
+  lineKind = '',
 ): Maintenance | undefined => {
   if (subject.kind === 'service') return undefined;
-  const coversSubject = ({ target, runs, cause }: Maintenance): boolean => {
-    if (runs !== undefined) return false;
+  const coversSubject = ({ target, runs, cause, lineKinds }: Maintenance): boolean => {
+    if (runs !== undefined || lineKinds?.includes(lineKind) === false) return false;
     const coversTarget = target.kind === 'node' || isSameSubject(target, subject);
     return coversTarget && (cause === undefined || cause === (kind ?? causeKind(cluster, subject)));
   };
@@ -100,18 +103,6 @@ export const maintenanceFor = (
     maintenanceOnNode(cluster, subject.node).find(coversSubject) ??
     maintenanceOnUnit(cluster, subject.node, subjectUnitName(cluster, subject) ?? '')
   );
-};
-
-/** Limits a new window to the target's present failed run or kind of fault, so that the next fault alerts again. */
-export const maintenanceScope = (
-  cluster: WithFindings,
-  target: ActionTarget,
-): MaintenanceRequest['scopes'][number] => {
-  const unit = subjectUnit(cluster, target);
-  const cause = target.kind === 'node' ? undefined : causeKind(cluster, target);
-  return unit?.invocation && hasFailed(unit)
-    ? { target, runs: new Map([[unit.unit, unit.invocation]]) }
-    : { target, ...(cause && { cause }) };
 };
 
 export const maintenanceNames = (scopes: MaintenanceRequest['scopes']): string =>
@@ -123,12 +114,18 @@ export const maintenanceOwner = ({ by, reason }: Maintenance): string =>
 
 const DAY_MS = 86_400_000;
 
+/** "14:30", with the date if that is more than a day away. */
+export const maintenanceEndText = ({ untilMs }: Maintenance, nowMs: number, zone: TimeZone): string => {
+  const dateAndTime = formatDateTime(untilMs, zone).slice(0, 'YYYY-MM-DD hh:mm'.length);
+  return untilMs - nowMs < DAY_MS ? dateAndTime.slice('YYYY-MM-DD '.length) : dateAndTime;
+};
+
 /** "maintenance until 14:30 by mara: kernel". */
 export const maintenanceText = (maintenance: Maintenance, nowMs: number, zone: TimeZone): string => {
-  const dateAndTime = formatDateTime(maintenance.untilMs, zone).slice(0, 'YYYY-MM-DD hh:mm'.length);
-  const endsWithinDay = maintenance.untilMs - nowMs < DAY_MS;
-  const until = endsWithinDay ? dateAndTime.slice('YYYY-MM-DD '.length) : dateAndTime;
-  return `maintenance until ${until} ${maintenanceOwner(maintenance)}`;
+  const subject = maintenance.lineKinds
+    ? `${plural(maintenance.lineKinds.length, 'log line')} muted`
+    : 'maintenance';
+  return `${subject} until ${maintenanceEndText(maintenance, nowMs, zone)} ${maintenanceOwner(maintenance)}`;
 };
 
 /** "node02 · maintenance until 14:30 by mara: kernel". Targets with the same text share a line. */

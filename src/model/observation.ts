@@ -4,7 +4,12 @@
  */
 
 import * as z from 'zod';
-import { appliedChangeSchema, failedAttemptSchema, failedReloadSchema, ownRebootSchema } from './attempt-schema.ts';
+import {
+  appliedChangeSchema,
+  failedAttemptSchema,
+  failedReloadSchema,
+  ownRebootSchema,
+} from './attempt-schema.ts';
 import { balancerPoolsSchema, balancerReadingSchema } from './backends.ts';
 import { stopAnswerSchema } from './before-stop.ts';
 import { blindSpotSchema } from './blind-spot.ts';

@@ -43,6 +43,8 @@ export type Effect =
       readonly reason?: string;
     }
   | { readonly kind: 'quit' }
+  /** Closes the console, and opens a new one on the cluster of this name. */
+  | { readonly kind: 'switch-cluster'; readonly name: string }
   /** Replaces the demo's cluster by that of another scenario. */
   | { readonly kind: 'start-scenario'; readonly name: string }
   /** Stops the process, and gives the terminal to the shell until the shell continues it; answered with `returned`. */

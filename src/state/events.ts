@@ -21,7 +21,7 @@ export type PaletteChoice =
   /** Moves the cursor to this row. */
   | { readonly kind: 'go'; readonly to: ResourceId }
   /** Starts this scenario of the demo. */
-  | { readonly kind: 'scenario'; readonly name: string }
+  | { readonly kind: 'scenario' | 'cluster'; readonly name: string }
   /** Shows the moment at this time of day, ms since midnight. */
   | { readonly kind: 'travel'; readonly ofDayMs: number };
 
@@ -52,6 +52,7 @@ type LoadedField =
   | 'activities'
   | 'versions'
   | 'trends'
+  | 'otherClusters'
   | 'config'
   | 'liveStatus';
 

@@ -1,5 +1,7 @@
 /** Builds the maintenance dialog and its request, and the notice that maintenance has expired. */
 
+import { lineScope, maintenanceScope } from '../diagnose/maintenance-scope.ts';
+import { isNodeEvent, lineTargetsOf } from '../history/node-events.ts';
 import type { Cluster } from '../model/cluster.ts';
 import { isSameSubject } from '../model/finding.ts';
 import type { MaintenanceRequest } from '../model/maintenance-schema.ts';
@@ -9,20 +11,26 @@ import {
   MAX_MAINTENANCE_MS,
   maintenanceFor,
   maintenanceNames,
-  maintenanceScope,
 } from '../model/maintenance-windows.ts';
 import { parseResourceRef } from '../model/resource-ref.ts';
 import { parseDuration } from '../model/text/clock-time.ts';
-import { selectedSubject } from './rows.ts';
+import { selectedEvent, selectedSubject } from './rows.ts';
 import type { AppState, MaintenanceDialog } from './state.ts';
 import { targetsBelow } from './subjects.ts';
 
 /**
  * Returns the dialog that begins or ends maintenance on the selected row, or why the row has none. If some instances of
- * the row have faults, maintenance begins only on those.
+ * the row have faults, maintenance begins only on those. On a log line among the events, it mutes that kind of line.
  */
 export const maintenanceDialog = (state: AppState): MaintenanceDialog | string => {
   const { cluster } = state;
+  const event = selectedEvent(state);
+  const why = { text: '', given: false };
+  if (event !== undefined) {
+    if (!isNodeEvent(event) || event.report.line === undefined) return 'select a log line to mute its kind';
+    const scopes = lineTargetsOf(cluster, event).map((target) => lineScope(target, [event.reason]));
+    return { kind: 'maintenance', scopes, ends: false, why };
+  }
   const rowTargets = targetsBelow(state, parseResourceRef(selectedSubject(state)));
   if (rowTargets.length === 0) return 'choose a service or a node first';
   const faultyTargets = [...cluster.causes, ...cluster.warnings]
@@ -36,7 +44,7 @@ export const maintenanceDialog = (state: AppState): MaintenanceDialog | string =
   const ends = activeEntries.length > 0 && faultyTargets.length === 0;
   const newTargets = faultyTargets.length > 0 ? faultyTargets : rowTargets;
   const scopes = ends ? activeEntries : newTargets.map((target) => maintenanceScope(cluster, target));
-  return { kind: 'maintenance', scopes, ends, why: { text: '', given: false } };
+  return { kind: 'maintenance', scopes, ends, why };
 };
 
 /** Parses the typed text as the reason, which may begin with a duration, as in "2h kernel". */

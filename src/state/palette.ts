@@ -99,6 +99,8 @@ export const runChoice = (state: AppState, choice: PaletteChoice): StateChange =
       return { state: closedState, effects: [{ kind: 'travel', to: { ofDayMs: choice.ofDayMs } }] };
     case 'scenario':
       return { state: closedState, effects: [{ kind: 'start-scenario', name: choice.name }] };
+    case 'cluster':
+      return { state: closedState, effects: [{ kind: 'switch-cluster', name: choice.name }] };
     case 'go':
       return goTo(closedState, choice.to);
     case 'command':

@@ -18,6 +18,7 @@ import { instancesAmong, sshFailureOf, subjectStep, subjectUnit, subjectUnitName
 import type { Rollout } from '../model/rollout.ts';
 import { allHardDependencies, serviceByUnit } from '../model/topology/graph.ts';
 import { BOOT_MAX_MS, elapsedOnNode, hasFailed, isSystemBooting, isSystemUp } from '../model/unit-state.ts';
+import { acknowledgedCount, withoutAcknowledged } from './acknowledged.ts';
 import { localRunningRollouts } from './actions.ts';
 import { bootOf } from './boot.ts';
 import { oncePerState } from './derived.ts';
@@ -121,10 +122,17 @@ export const withHeaderHistory = (before: AppState, state: AppState): AppState =
   };
 };
 
-/** Returns the state for the header, which keeps the previous evaluation, or its sentence, during a transient change. */
+/**
+ * Returns the state for the header, which leaves out acknowledged faults, and keeps the previous evaluation, or its
+ * sentence, during a transient change.
+ */
 export const headerState = oncePerState((state): AppState => {
-  const { debouncedCluster: cluster = state.cluster, sentenceSource } = state;
-  if (sentenceSource === undefined) return cluster === state.cluster ? state : { ...state, cluster };
+  const { debouncedCluster: evaluated = state.cluster, sentenceSource, pausedData } = state;
+  if (pausedData !== undefined && acknowledgedCount(pausedData.cluster) > 0)
+    return { ...state, pausedData: { ...pausedData, cluster: withoutAcknowledged(pausedData.cluster) } };
+  const cluster = withoutAcknowledged(evaluated);
+  if (sentenceSource === undefined || cluster !== evaluated)
+    return cluster === state.cluster ? state : { ...state, cluster };
   const headline = { ...cluster.headline, ...heldTexts(sentenceSource, cluster), isUnexplained: undefined };
   return { ...state, cluster: { ...cluster, headline } };
 });
@@ -181,7 +189,8 @@ const showsBootProgress = (state: AppState): boolean => {
 /** True if the plan stops or starts the subject's unit, or reboots its node. */
 const touches = (plan: Plan, cluster: Cluster, subject: Subject): boolean =>
   subjectNode(subject) === plan.target.node &&
-  (plan.customCommand?.reboots === true || touchedUnits(plan).includes(subjectUnitName(cluster, subject) ?? ''));
+  (plan.customCommand?.reboots === true ||
+    touchedUnits(plan).includes(subjectUnitName(cluster, subject) ?? ''));
 
 /** True if the cause is a transient symptom of the services that the plans touch, or of their dependants. */
 const isSideEffectOf = (plans: readonly Plan[], cause: Finding, cluster: Cluster): boolean => {
@@ -213,7 +222,8 @@ const showsRolloutProgress = (rollout: Rollout, cluster: Cluster): boolean => {
   const { plan, startedAtMs } = rollout;
   const isOnHold = rollout.state === 'paused' || singleActionOf(rollout)?.phase === 'waiting';
   const isFix = plan.verb === 'fix';
-  const endsWhenHealthy = plan.verb === 'fix' || (verbs[plan.verb].needsHealth && plan.customCommand?.reboots !== false);
+  const endsWhenHealthy =
+    plan.verb === 'fix' || (verbs[plan.verb].needsHealth && plan.customCommand?.reboots !== false);
   if (isOnHold || !endsWhenHealthy) return false;
   // A fix accounts for the faults that its later steps will repair. Other rollouts explain only what they have begun.
   const steps = rollout.steps.filter(({ state }) => isFix || state !== 'waiting');

@@ -317,6 +317,8 @@ export type AppState = DisplayedData & {
   readonly activities?: Activities;
   /** The last complete reading of each node. */
   readonly versions?: ReadonlyMap<NodeName, NodeVersions>;
+  /** The names of the clusters to which the palette can switch. */
+  readonly otherClusters?: readonly string[] | undefined;
   /** The page that was last read from the nodes. */
   readonly remotePage?: RemotePage;
   readonly ui: Ui;

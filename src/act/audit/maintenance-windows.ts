@@ -4,6 +4,7 @@
  * Pure.
  */
 
+import { targetName } from '../../model/actions/action-name.ts';
 import { STARTING_VERBS } from '../../model/actions/verbs.ts';
 import type { Maintenance } from '../../model/maintenance-schema.ts';
 import { DEFAULT_MAINTENANCE_MS, MAX_MAINTENANCE_MS } from '../../model/maintenance-windows.ts';
@@ -41,9 +42,14 @@ const endStopWindows = (
   }
 };
 
+const endWindows = (windows: Map<string, Maintenance>, target: string): void => {
+  for (const [key, maintenance] of windows)
+    if (targetName(maintenance.target) === target) windows.delete(key);
+};
+
 /** Builds the window that the entry begins, which is either a stop or an explicit start of maintenance. */
 const windowOf = (entry: AuditEntry, topology: Topology): Maintenance => {
-  const { verb, user, reason, atMs, previousRuns: invocations, cause, end } = entry;
+  const { verb, user, reason, atMs, previousRuns: invocations, cause, lineKinds, end } = entry;
   const isStop = verb === 'stop';
   const defaultDurationMs = end ? DEFAULT_MAINTENANCE_MS : STOPPING_MS;
   return {
@@ -54,6 +60,7 @@ const windowOf = (entry: AuditEntry, topology: Topology): Maintenance => {
     ...(invocations.size > 0 && { runs: invocations }),
     ...(isStop && { stoppedMs: end?.atMs ?? atMs }),
     ...(cause && { cause }),
+    ...(lineKinds && { lineKinds: [...lineKinds] }),
   };
 };
 
@@ -70,11 +77,10 @@ export const maintenanceIn = (
     if (end !== undefined && end.outcome !== 'succeeded') continue;
     if (end !== undefined && STARTING_VERBS.includes(verb)) endStopWindows(windows, entry);
     if (verb === 'stop' && invocations.size > 0) windows.set(stopKey(target), windowOf(entry, topology));
-    if (verb === 'begin-maintenance') windows.set(target, windowOf(entry, topology));
-    if (verb === 'end-maintenance') {
-      windows.delete(target);
-      windows.delete(stopKey(target));
-    }
+    // Each kind of log line has a window of its own.
+    if (verb === 'begin-maintenance')
+      windows.set([target, ...(entry.lineKinds ?? [])].join(' '), windowOf(entry, topology));
+    if (verb === 'end-maintenance') endWindows(windows, target);
   }
   return [...windows.values()];
 };

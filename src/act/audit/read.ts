@@ -94,6 +94,7 @@ const entryOf = (fields: Fields, id: string, atMs: number): AuditEntry => {
     ...(fields.changedFiles !== undefined && { changedFiles: asMap(fields.changedFiles, asTextList) }),
     ...(fields.drains !== undefined && { drains: asTextList(fields.drains) }),
     untilMs: asNumber(fields.untilMs),
+    ...(fields.lineKinds !== undefined && { lineKinds: asTextList(fields.lineKinds) }),
     ...(fields.cause === undefined ? {} : { cause: asText(fields.cause) }),
   };
 };

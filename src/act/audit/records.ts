@@ -123,6 +123,8 @@ type MaintenanceRecord = Pick<ActionCommon, 'id' | 'ts' | 'cluster' | 'target' |
   readonly previousRuns?: Invocations;
   /** The kind of cause that the maintenance covers. */
   readonly cause?: string;
+  /** The hashes of the only kinds of log lines that it covers. */
+  readonly lineKinds?: readonly string[];
 };
 
 export type AuditRecord =
@@ -273,6 +275,7 @@ export type AuditEntry = RecordIdentity & {
   /** When the maintenance window expires. */
   readonly untilMs?: number;
   readonly cause?: string;
+  readonly lineKinds?: readonly string[];
   readonly end?: AuditEnd;
 };
 

@@ -4,18 +4,18 @@
  */
 
 import { detectorOf } from '../../diagnose/detectors/list.ts';
-import { hasSubject, instanceSubject } from '../../model/finding.ts';
 import {
-  failingRequestsText,
   type FailingRequests,
   failedShareOf,
   failingRequests,
+  failingRequestsText,
   instanceTraffic,
   servicesWithFailures,
   trafficByService,
 } from '../../diagnose/signals/requests.ts';
 import type { Plan } from '../../model/action.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
+import { hasSubject, instanceSubject } from '../../model/finding.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { withLocalProxies } from '../../model/pool-members.ts';
 import { allDependencies } from '../../model/topology/graph.ts';

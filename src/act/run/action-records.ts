@@ -1,13 +1,13 @@
 /** Builds the audit records of one action: its intent before the first command, and its outcome. Pure. */
 
 import { servicesWithFailures } from '../../diagnose/signals/requests.ts';
-import { passesChecks } from '../../model/health-conditions.ts';
-import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
 import type { Action, Plan } from '../../model/action.ts';
 import { displayedVerb, targetName } from '../../model/actions/action-name.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { pick } from '../../model/collections.ts';
 import { drainCommandLines } from '../../model/drain.ts';
+import { passesChecks } from '../../model/health-conditions.ts';
+import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { type ActionCommon, type AuditRecord, recordHeader } from '../audit/records.ts';
 import type { ActionEnd } from '../outcome/goal.ts';
@@ -43,7 +43,8 @@ const changedFilesOf = (cluster: Cluster, { verb, target, units }: Plan) => {
   const entries = (verb === 'reload' || verb === 'restart' ? units : []).flatMap((unit) => {
     const [instance] = instancesWithUnits(cluster, target.node, [unit]);
     if (instance === undefined || !passesChecks(instance) || failingIds.includes(instance.id)) return [];
-    const { parts = [] } = cluster.facts.manifest.get(target.node)?.units.find((one) => one.unit === unit) ?? {};
+    const { parts = [] } =
+      cluster.facts.manifest.get(target.node)?.units.find((one) => one.unit === unit) ?? {};
     const paths = parts.flatMap(({ path, role, isUnloaded }) =>
       isUnloaded && (verb === 'restart' || role === 'configuration') ? path : [],
     );

@@ -20,6 +20,8 @@ const valuesOf = async (
 ): Promise<readonly string[]> => {
   const offers = type?.completions ?? [];
   if (typeof offers !== 'string') return offers;
+  if (offers === 'clusters')
+    return (await import('../../config/named-configs.ts')).clusterNames({ env, cwd, home });
   const { loadConfig } = await import('../../config/load.ts');
   const [file, topologyFile, inventoryFile] = ['config', 'topology', 'inventory'].map((name) =>
     flags.get(name)?.replace(/^~(?=\/)/u, () => home),

@@ -8,8 +8,8 @@ import { MAIN_VIEWS } from '../../state/main-views.ts';
 /** One row of a two-column table in the help. */
 export type Row = readonly [term: string, description: string];
 
-/** The words that the shell completes: the nodes of the configuration, all its targets, or these fixed words. */
-type Completions = 'nodes' | 'targets' | readonly string[];
+/** The words that the shell completes: the configuration's nodes or targets, the named clusters, or fixed words. */
+type Completions = 'nodes' | 'targets' | 'clusters' | readonly string[];
 
 /** How a flag's value, or an argument, is read. */
 export type ValueType<Value> = {
@@ -135,7 +135,11 @@ export const speed: ValueType<number> = {
 
 /** Flags of every command. */
 export const globalFlags = {
-  config: { type: file, short: 'c', help: 'configuration file (default: the first plasmatop.yaml found)' },
+  config: {
+    type: text('FILE', 'clusters'),
+    short: 'c',
+    help: 'configuration file, or NAME for NAME.yaml (default: the first plasmatop.yaml found)',
+  },
   topology: { type: file, help: 'topology file (default: as configured, or found on the nodes)' },
   'read-only': { help: 'refuse every action on the cluster' },
   'no-color': { help: 'no colours; NO_COLOR does the same' },

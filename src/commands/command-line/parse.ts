@@ -1,6 +1,6 @@
 /** Finds the command, parses the arguments with meow, and converts the values to their types. */
 import { nearestName } from '../../config/topology/names.ts';
-import { commandFor, isVerb, verbs } from '../../model/actions/verbs.ts';
+import { commandFor, isVerb } from '../../model/actions/verbs.ts';
 import { type Command, refusal } from '../command.ts';
 import { checkArguments, seeHelp, tokenise, withNegativeValuesAttached } from './check-arguments.ts';
 import { type Flag, type Flags, globalFlags, InvalidValue, nodeArguments, type ValueType } from './flags.ts';
@@ -61,17 +61,15 @@ export const locateCommand = async (argv: readonly string[]): Promise<Located> =
 };
 
 /** Other tools run a command on a host with these words. */
-const SHELL_WORDS = ['run', 'exec', 'ssh', 'shell'];
+const SHELL_WORDS = ['exec', 'ssh', 'shell'];
 
 /** Throws a `Refusal` if the argument looks like a mistyped command. Names with digits or dots count as nodes. */
 const refuseMistyped = (argument: string): void => {
   if (SHELL_WORDS.includes(argument))
     throw refusal(
       `there is no command ${argument}`,
-      `To run a command on nodes, press ! in the console. If it is a node: plasmatop watch ${argument}`,
+      `To run a command on nodes, use plasmatop run. If it is a node: plasmatop watch ${argument}`,
     );
-  if (isVerb(argument) && verbs[argument].actsOnBalancer)
-    throw refusal(`there is no command ${argument}`, `Select the node in the console, and type :${argument}`);
   if (isVerb(argument)) throw refusal(`there is no command ${argument}`, `Use ${commandFor(argument)}`);
   const near = /^[a-z-]*$/iu.test(argument) && nearestName(argument, COMMANDS);
   if (near)

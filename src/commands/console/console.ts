@@ -275,6 +275,11 @@ const runOnTerminal = async (
       context.onScenario?.(name);
       close();
     },
+    'switch-cluster': ({ name }) => {
+      const problem = context.otherClusters?.choose(name);
+      if (problem === undefined) close();
+      else screenStore.dispatch({ kind: 'notice', text: problem, tone: 'bad' });
+    },
     suspend: foregroundEffects.suspend,
     page: foregroundEffects.page,
     copy: ({ text }) => stdout.write(clipboardSequence(text)),
@@ -290,6 +295,7 @@ const runOnTerminal = async (
     travel: (effect) => (historyBrowser ?? updater)?.travel?.(effect),
   };
   const stopHandling = app.store.onEffect((effect) => runEffect(handlers, effect));
+  app.store.dispatch({ kind: 'loaded', data: { otherClusters: context.otherClusters?.names } });
   const firstView = context.flags.view;
   if (firstView !== undefined) app.store.dispatch({ kind: 'command', command: `view-${firstView}` });
   // The first frame reaches the terminal before the first evaluation takes this thread.

@@ -3,7 +3,8 @@
 import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
 import { parse, stringify } from 'yaml';
-import { candidateFiles, requestedFile } from '../../config/paths.ts';
+import { requestedFile } from '../../config/named-configs.ts';
+import { candidateFiles } from '../../config/paths.ts';
 import { readSafeText } from '../../config/safe-file.ts';
 import { configSchema } from '../../config/schema.ts';
 import { tryRead } from '../../lib/try-read.ts';

@@ -10,7 +10,7 @@ import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
 import { groupsOf } from '../../model/collections.ts';
 import { instanceSubject, nodeSubject } from '../../model/finding.ts';
 import { isSshUp, isUnhealthy, membersOf, suspectInstances } from '../../model/lookup.ts';
-import { activeMaintenance, maintenanceFor } from '../../model/maintenance-windows.ts';
+import { activeMaintenance } from '../../model/maintenance-windows.ts';
 import { formatClock } from '../../model/text/durations.ts';
 import { plural } from '../../model/text/phrases.ts';
 import { isSystemOrJob, serviceByName, serviceTitle } from '../../model/topology/graph.ts';
@@ -25,6 +25,7 @@ import {
   isOutsideServices,
   LOG_ERRORS,
   logErrorsOf,
+  mutingWindow,
   type NodeError,
   rejectsAllRequests,
 } from '../signals/log-errors.ts';
@@ -155,7 +156,7 @@ const describeSshdFaults = (cluster: ClusterHealth): readonly Detection[] => {
       ?.newLines?.find(
         ({ unit, priority, isRepeating }) => unit === SSHD_SOURCE && priority <= SSHD_FATAL && isRepeating,
       );
-    return line && isSshUp(cluster, node) && !maintenanceFor(cluster, nodeSubject(node), LOG_ERRORS)
+    return line && isSshUp(cluster, node) && !mutingWindow(cluster, nodeSubject(node), line.text)
       ? { ...line, node }
       : [];
   });

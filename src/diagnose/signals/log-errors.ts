@@ -17,6 +17,7 @@ import {
   statesReason,
 } from '../../logs/error-line.ts';
 import { unrotatedPath } from '../../logs/file-lines.ts';
+import { lineKindOf } from '../../logs/line-kind.ts';
 import { ERROR, INFO } from '../../logs/log-types.ts';
 import { messageOf } from '../../logs/message.ts';
 import { endedByItself } from '../../logs/runs.ts';
@@ -36,6 +37,7 @@ import {
   subjectUnit,
   unhealthySince,
 } from '../../model/lookup.ts';
+import type { Maintenance } from '../../model/maintenance-schema.ts';
 import { maintenanceFor } from '../../model/maintenance-windows.ts';
 import { isReactiveDaemon } from '../../model/os-units.ts';
 import { isSystemOrJob, otherAccountUnits, serviceByName } from '../../model/topology/graph.ts';
@@ -52,6 +54,16 @@ import { peersNamedIn } from './named-peers.ts';
 import { failingRequests, instanceTraffic } from './requests.ts';
 
 export const LOG_ERRORS = 'log-errors';
+
+/** The maintenance that covers this line of the subject's log, if there is any. */
+export const mutingWindow = (
+  cluster: ClusterHealth,
+  subject: Subject,
+  text: string,
+): Maintenance | undefined =>
+  cluster.facts.maintenance.size > 0
+    ? maintenanceFor(cluster, subject, LOG_ERRORS, lineKindOf(text))
+    : undefined;
 
 /**
  * A repeating error on a node. `name` is the service's name. `instance` is undefined for another account's unit, and
@@ -141,7 +153,7 @@ export const logErrorsOf = oncePerCluster((cluster): readonly NodeError[] => {
         ? !mayBeCausedByOurCheck(error, service)
         : isOfStrayFile(error) || otherAccountUnits(cluster.topology, node).includes(error.unit);
       if (isReportedElsewhere(nodeError, cluster) || isNoise(nodeError, cluster)) return [];
-      return isRelevant && !maintenanceFor(cluster, errorSubject(nodeError), LOG_ERRORS) ? nodeError : [];
+      return isRelevant && !mutingWindow(cluster, errorSubject(nodeError), error.text) ? nodeError : [];
     }),
   );
   const firstMs = Math.min(
@@ -363,7 +375,7 @@ const errorsAtOnset = oncePerCluster((cluster): readonly NodeError[] => {
       perMinute: 0,
       isNew: true,
     }))
-    .filter((error) => explainsFailure(error) && !maintenanceFor(cluster, errorSubject(error), LOG_ERRORS));
+    .filter((error) => explainsFailure(error) && !mutingWindow(cluster, errorSubject(error), error.text));
 });
 
 /** An error of unknown age counts if its service runs, and has a check that has never passed. */

@@ -73,7 +73,9 @@ const loadersOfLastChange = (loaders: readonly Loader[]): readonly Loader[] => {
 const failsWhereLoaded = (victims: readonly Victim[], loaders: readonly Loader[]): boolean =>
   loaders.every(({ instance }) => victims.some((victim) => victim.instance.node === instance.node)) &&
   victims.every((victim) =>
-    loaders.some((loader) => loader.instance.node === victim.instance.node && beganRightAfter(victim, loader)),
+    loaders.some(
+      (loader) => loader.instance.node === victim.instance.node && beganRightAfter(victim, loader),
+    ),
   );
 
 /** Returns the victims that the loaders of `service` explain: its own instances, or else those of its callers. */
@@ -111,14 +113,18 @@ export const blamedChanges = (cluster: ClusterHealth): readonly BlamedChange[] =
     if (first === undefined) return [];
     const loaders = [first, ...others] as const;
     // An instance that is still starting fails requests, whatever it has loaded.
-    if (loaders.some(({ instance }) => !isRunning(instance.unit) || instance.verdict === 'starting')) return [];
+    if (loaders.some(({ instance }) => !isRunning(instance.unit) || instance.verdict === 'starting'))
+      return [];
     const victims = explainedVictims(cluster, service, loaders, allVictims);
     return victims.length === 0 ? [] : { loaders, victims };
   });
 };
 
 /** Returns plasmatop's own reboot of the node while the node shuts down or is away; undefined once it is back. */
-export const ownRebootOf = ({ facts }: Pick<ClusterHealth, 'facts'>, node: NodeName): OwnReboot | undefined => {
+export const ownRebootOf = (
+  { facts }: Pick<ClusterHealth, 'facts'>,
+  node: NodeName,
+): OwnReboot | undefined => {
   const [reboot] = facts.ownReboots.get(node) ?? [];
   if (reboot === undefined) return undefined;
   const connection = facts.connections.get(node);

@@ -5,10 +5,9 @@ import { groupsOf } from '../../model/collections.ts';
 import { instanceSubject } from '../../model/finding.ts';
 import type { NewLine } from '../../model/log.ts';
 import { oncePerCluster } from '../../model/lookup.ts';
-import { maintenanceFor } from '../../model/maintenance-windows.ts';
 import { isSystemOrJob, serviceByName } from '../../model/topology/graph.ts';
 import { withInstances } from './delays.ts';
-import { LOG_ERRORS } from './log-errors.ts';
+import { mutingWindow } from './log-errors.ts';
 import { instanceTraffic } from './requests.ts';
 import { lastStarts } from './starts.ts';
 
@@ -43,12 +42,12 @@ const mayBeRepaired = ({ service }: InstanceState, lastMs: number, cluster: Clus
 /** The first such error of each healthy instance. */
 export const unansweredErrors = oncePerCluster((cluster): readonly UnansweredError[] => {
   const errors = withInstances(cluster, cluster.facts.logErrors, ({ newLines }) => newLines).filter(
-    ({ instance, unansweredMs }) =>
+    ({ instance, unansweredMs, text }) =>
       unansweredMs !== undefined &&
       instance.verdict === 'ok' &&
       isKnownOnlyByLog(instance, cluster) &&
       !mayBeRepaired(instance, unansweredMs, cluster) &&
-      !maintenanceFor(cluster, instanceSubject(instance), LOG_ERRORS),
+      !mutingWindow(cluster, instanceSubject(instance), text),
   );
   return groupsOf(errors, ({ instance }) => instance).map(([first]) => first);
 });

@@ -85,6 +85,8 @@ const UNICODE = {
   cursor: '❯',
   /** Marks the targets of the next action. */
   mark: '◆',
+  /** Replaces the verdict's glyph in a row whose fault is acknowledged. */
+  acknowledged: '○',
   /** Mark what the selected service needs, and what needs it. */
   needed: '▲',
   dependant: '▼',
@@ -114,6 +116,7 @@ const ASCII: Symbols = {
   unfolded: 'v',
   cursor: '*',
   mark: '=',
+  acknowledged: '-',
   needed: '^',
   dependant: 'v',
   rule: '-',

@@ -15,7 +15,14 @@ import type { Lines } from '../collect/parts.ts';
 import type { NodeShell } from '../collect/shell.ts';
 import { LIST_PROCESSES } from '../host/activity.ts';
 import { LIBRARY_PLACES, type LibraryRequest, readLibraries } from './libraries.ts';
-import { describeUnits, findManifestParts, isInNixStore, loadedAtMs, nixPackage, statFiles } from './manifest.ts';
+import {
+  describeUnits,
+  findManifestParts,
+  isInNixStore,
+  loadedAtMs,
+  nixPackage,
+  statFiles,
+} from './manifest.ts';
 import { INTERPRETER, isPlainPath } from './unit-files.ts';
 
 /** Debian's and SUSE's packages create these files. */

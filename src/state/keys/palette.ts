@@ -163,16 +163,23 @@ const placeEntries = (state: AppState): readonly PaletteEntry[] => {
   ];
 };
 
-/** In the demo, the entries that start another scenario. */
-const scenarioEntries = (state: AppState): readonly PaletteEntry[] =>
-  (state.mode.scenarios ?? []).map((name) => ({
-    id: `scenario ${name}`,
-    text: `scenario ${name}`,
-    kind: 'demo',
-    chord: undefined,
-    choice: { kind: 'scenario', name },
-    available: () => needsNoRunningAction(state),
-  }));
+/** The entries that replace this console with another: on a named cluster, or on another scenario of the demo. */
+const switchEntries = (state: AppState): readonly PaletteEntry[] => {
+  const entryFor =
+    (kind: 'cluster' | 'scenario') =>
+    (name: string): PaletteEntry => ({
+      id: `${kind} ${name}`,
+      text: `${kind} ${name}`,
+      kind: kind === 'cluster' ? 'switch' : 'demo',
+      chord: undefined,
+      choice: { kind, name },
+      available: () => needsNoRunningAction(state),
+    });
+  return [
+    ...(state.otherClusters ?? []).map(entryFor('cluster')),
+    ...(state.mode.scenarios ?? []).map(entryFor('scenario')),
+  ];
+};
 
 /** Commands offered for targets other than the selected row. */
 const COMMANDS_BY_TARGET_KIND: Readonly<Record<ActionTarget['kind'], readonly Command[]>> = {
@@ -262,7 +269,7 @@ export const paletteHits = oncePerState((state): readonly PaletteHit[] => {
   );
   // A disabled entry still comes first if it matches better: Enter must explain it, not run another entry.
   const places = placeEntries(withoutPalette);
-  const mainEntries = [...enabled, ...places, ...scenarioEntries(withoutPalette), ...disabled];
+  const mainEntries = [...enabled, ...places, ...switchEntries(withoutPalette), ...disabled];
   // Without a search text, the list would contain every command for every target.
   const otherTargets = isSearching ? otherTargetEntries(withoutPalette) : [];
   const mainIds = new Set(mainEntries.map(({ id }) => id));

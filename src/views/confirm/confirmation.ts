@@ -127,10 +127,13 @@ const maintenanceEntries = (dialog: MaintenanceDialog): readonly Entry[] => {
   const { scopes, forMs } = maintenanceRequest(dialog);
   if (forMs === undefined) return optionalEntry('effect', 'Its faults cause notifications again.');
   const silenced = scopes.every(({ runs }) => runs) ? 'this one failure' : 'its faults';
+  const mutesLines = scopes.every(({ lineKinds }) => lineKinds);
   return [
     ...optionalEntry(
       'silences',
-      `notifications about ${silenced}, unless a quorum or a whole service is lost`,
+      mutesLines
+        ? 'only this kind of log line; any other error is still reported'
+        : `notifications about ${silenced}, unless a quorum or a whole service is lost`,
     ),
     ...optionalEntry(
       'lasts',

@@ -7,9 +7,11 @@ import type { BarTone } from '../../hooks/screen/theme.ts';
 import { useCluster } from '../../hooks/use-cluster.ts';
 import { useKeyLabel } from '../../hooks/use-key-label.ts';
 import { useDerived, useSelector } from '../../hooks/use-store.ts';
+import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import type { Verdict } from '../../model/cluster.ts';
 import { plural } from '../../model/text/phrases.ts';
+import { acknowledgedCount } from '../../state/acknowledged.ts';
 import { blindSpotListOf } from '../../state/derived.ts';
 import { hasQuietHeader, headerState, progressBannerOf } from '../../state/progress-banner.ts';
 import { displayedData, isOneHost } from '../../state/state.ts';
@@ -70,6 +72,8 @@ const KEY_HINT_FROM_COLUMNS = 120;
 const QuietSummary = () => {
   const { verdict, sentence, figures } = useDerived(quietHeaderOf);
   const blindSpots = useSelector((state) => blindSpotListOf(state).length);
+  const acknowledged = useSelector((state) => acknowledgedCount(displayedData(state).cluster));
+  const { dot } = useTheme().symbols;
   const key = useKeyLabel('blind-spots');
   const hasKey = useViewport().columns >= KEY_HINT_FROM_COLUMNS && key !== undefined;
   return (
@@ -81,6 +85,8 @@ const QuietSummary = () => {
           <Cell key={text.replace(/[\d.]/gu, '')}>{text}</Cell>
         ))}
       </Box>
+      {acknowledged > 0 && <Cell tone="flag">{plural(acknowledged, 'acknowledged fault')}</Cell>}
+      {acknowledged > 0 && blindSpots > 0 && <Cell tone="faint">{dot}</Cell>}
       {blindSpots > 0 && <Cell tone="flag">{plural(blindSpots, 'blind spot')}</Cell>}
       {blindSpots > 0 && hasKey && <Cell tone="faint">{`(${key})`}</Cell>}
     </Row>

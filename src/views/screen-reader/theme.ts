@@ -10,6 +10,7 @@ export const SCREEN_READER: Theme = {
     unfolded: '',
     cursor: '',
     mark: '',
+    acknowledged: 'acknowledged',
     needed: '',
     dependant: '',
     rule: ' ',

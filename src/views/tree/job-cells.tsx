@@ -3,6 +3,7 @@
 import { useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
+import { instanceSubject, nodeSubject } from '../../model/finding.ts';
 import { nodeRanges } from '../../model/text/name-lists.ts';
 import { type JobSummary, jobCells, jobReason, jobWord } from '../../state/job-summaries.ts';
 import { repeatsHeadline } from '../../state/said-once.ts';
@@ -12,6 +13,7 @@ import { width } from '../text.ts';
 import { createWidthBudget } from '../width-budget.ts';
 import type { TreeColumns } from './columns.ts';
 import { toneOf } from './tree-text.ts';
+import { useAcknowledgement } from './use-acknowledgement.ts';
 
 /** Each width includes the gap after the column. */
 const WIDTHS = { state: 11, schedule: 14, wideSchedule: 22, lastRun: 11, lastSuccess: 13 };
@@ -54,14 +56,22 @@ export const JobCells = ({ job, columns }: { readonly job: JobSummary; readonly 
       : '',
   );
   const reason = useSelector((state) => (repeatsHeadline(state, jobReason(shown)) ? '' : jobReason(shown)));
+  const faultyCopies = copies.filter((copy) => copy.verdict !== 'ok');
+  const acknowledgement = useAcknowledgement(
+    faultyCopies.map(({ instance, node }) => (instance ? instanceSubject(instance) : nodeSubject(node))),
+    widths.note,
+  );
+  const { glyph, symbols } = useTheme();
   // Nothing is cut, because the pane has the whole reason.
-  const note = [[nodes, reason].filter(Boolean).join(': '), nodes].find((text) => width(text) <= widths.note);
+  const note =
+    acknowledgement ??
+    [[nodes, reason].filter(Boolean).join(': '), nodes].find((text) => width(text) <= widths.note);
   return (
     <>
       <Span
-        tone={toneOf(verdict)}
+        tone={acknowledgement === undefined ? toneOf(verdict) : 'plain'}
         width={widths.state}
-        text={`${useTheme().glyph(verdict)} ${jobWord(shown)}`}
+        text={`${acknowledgement === undefined ? glyph(verdict) : symbols.acknowledged} ${jobWord(shown)}`}
       />
       <Span width={Math.max(0, widths.schedule - 1)} gap={1} text={jobCells(shown, 0).schedule} />
       <Span width={widths.lastRun} text={lastRun} />

@@ -7,6 +7,7 @@ import { useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import type { InstanceState, LevelState, NodeState, Verdict } from '../../model/cluster.ts';
+import { instanceSubject, nodeSubject, type Subject } from '../../model/finding.ts';
 import { isStandby } from '../../model/lookup.ts';
 import { listNames } from '../../model/text/name-lists.ts';
 import { plural } from '../../model/text/phrases.ts';
@@ -40,13 +41,23 @@ import {
   stepStatus,
   toneOf,
 } from './tree-text.ts';
+import { useAcknowledgement } from './use-acknowledgement.ts';
 
-type MarkProps = SpanProps & { readonly verdict: Verdict; readonly label?: string };
+type MarkProps = SpanProps & {
+  readonly verdict: Verdict;
+  readonly label?: string;
+  readonly isAcknowledged?: boolean;
+};
 
-/** A verdict's glyph and a label, both in the verdict's tone. */
-const Mark = ({ verdict, label = '', ...span }: MarkProps) => (
-  <Span tone={toneOf(verdict)} {...span} text={`${useTheme().glyph(verdict)} ${label}`.trimEnd()} />
-);
+/** A verdict's glyph and a label, both in the verdict's tone. An acknowledged fault has a mark of its own, and no colour. */
+const Mark = ({ verdict, label = '', isAcknowledged, ...span }: MarkProps) => {
+  const { glyph, symbols } = useTheme();
+  const text = `${isAcknowledged ? symbols.acknowledged : glyph(verdict)} ${label}`.trimEnd();
+  return <Span tone={isAcknowledged ? 'plain' : toneOf(verdict)} {...span} text={text} />;
+};
+
+const faultySubjects = (instances: readonly InstanceState[]): readonly Subject[] =>
+  instances.filter(({ verdict }) => verdict !== 'ok').map(instanceSubject);
 
 type NameProps = Record<'branch' | 'name', string> & { readonly isPlain: boolean; readonly width: number };
 
@@ -151,7 +162,9 @@ const Service = ({ row: evaluatedRow, columns }: RowProps<ServiceRow>) => {
   const { name: nameColumns, state: stateColumns, cells } = columns;
   const { verdict } = row.state;
   const isMarked = useSelector(({ ui }) => row.folded && row.instances.some(({ id }) => ui.marks.has(id)));
-  const label = useSelector((state) => serviceStateText(state, row, stateColumns - GLYPH_COLUMNS));
+  const labelColumns = stateColumns - GLYPH_COLUMNS;
+  const acknowledgement = useAcknowledgement(faultySubjects(row.instances), labelColumns);
+  const label = useSelector((state) => acknowledgement ?? serviceStateText(state, row, labelColumns));
   const [stateLabel, remark] = splitOffRemark(label);
   const verdictColumns = Math.min(stateColumns, width(label) + GLYPH_COLUMNS);
   const needs = useSelector(needsByServiceOf).get(row.service.name) ?? [];
@@ -163,11 +176,16 @@ const Service = ({ row: evaluatedRow, columns }: RowProps<ServiceRow>) => {
       <Name
         branch={branchText(row, isMarked, useTheme())}
         name={row.service.name}
-        isPlain={verdict === 'ok'}
+        isPlain={verdict === 'ok' || acknowledgement !== undefined}
         width={nameColumns}
       />
       {columns.needs > 0 && <Span width={columns.needs} text={needsText(needs, columns.needs - NEEDS_GAP)} />}
-      <Mark verdict={markOf(row.state)} label={stateLabel} width={verdictColumns - width(remark)} />
+      <Mark
+        verdict={markOf(row.state)}
+        isAcknowledged={acknowledgement !== undefined}
+        label={stateLabel}
+        width={verdictColumns - width(remark)}
+      />
       {remark && <Span text={remark} />}
       <Span tone="faint" width={stateColumns - verdictColumns} text={aside && `  ${aside}`} />
       {cells === undefined ? (
@@ -189,6 +207,8 @@ const Instance = ({ row, columns }: RowProps<Extract<TreeRow, { kind: 'instance'
   const theme = useTheme();
   const isMarked = useSelector(({ ui }) => ui.marks.has(instance.id));
   const isSorted = columns.sort !== undefined;
+  const acknowledgement = useAcknowledgement(faultySubjects([instance]));
+  const text = useSelector((state) => instanceText(state, instance));
   return (
     <>
       <Name
@@ -199,11 +219,12 @@ const Instance = ({ row, columns }: RowProps<Extract<TreeRow, { kind: 'instance'
       />
       <Mark
         verdict={mark}
+        isAcknowledged={acknowledgement !== undefined}
         label={columns.state > 1 ? word : ''}
         width={Math.min(columns.state, VERDICT_COLUMNS)}
         gap={1}
       />
-      <Span text={useSelector((state) => instanceText(state, instance))} />
+      <Span text={[acknowledgement, text].filter(Boolean).join(' · ')} />
     </>
   );
 };
@@ -215,8 +236,10 @@ const NodeAtFault = ({ node: evaluatedNode }: { readonly node: NodeState }) => {
   const text = useSelector((state) =>
     repeatsHeadline(state, reasonText(reason)) ? wordOf(node) : reasonText(reason),
   );
-  const label = [`Node ${name}`, text || failedUnitsText].filter(Boolean).join(' · ');
-  return <Mark verdict={failedUnitsText && verdict === 'ok' ? 'degraded' : markOf(node)} label={label} />;
+  const acknowledgement = useAcknowledgement([nodeSubject(name)]);
+  const label = [`Node ${name}`, acknowledgement, text || failedUnitsText].filter(Boolean).join(' · ');
+  const mark = failedUnitsText && verdict === 'ok' ? 'degraded' : markOf(node);
+  return <Mark verdict={mark} isAcknowledged={acknowledgement !== undefined} label={label} />;
 };
 
 const StepRow = ({ row }: { readonly row: Extract<TreeRow, { kind: 'step' }> }) => {

@@ -168,10 +168,10 @@ export const RARE_ACTION_KEYS = [
   {
     chords: [],
     command: 'maintenance',
-    scopes: ['tree', 'nodes', 'steps', 'detail'],
+    scopes: ['tree', 'nodes', 'events', 'steps', 'detail'],
     title: 'maintenance',
     synonyms: ['silence', 'mute', 'acknowledge'],
-    help: 'Begin maintenance on the selected node or service, or acknowledge its failure: it sends no notifications for an hour, or for the time that you type. If it is in maintenance, end that. Asks first.',
+    help: 'Begin maintenance on the selected node or service, or acknowledge its failure: it sends no notifications for an hour, or for the time that you type. If it is in maintenance, end that. On a log line among the events, mute that kind of line. Asks first.',
     risk: true,
     ...commandWithTarget(maintenanceDialog, withDialog),
   },
