@@ -1,9 +1,9 @@
 /** Computes what a console would have measured before the demo began, so that its graphs have content at once. */
 
 import { aggregateFigures } from '../state/figures.ts';
-import type { Figures, ResourceId, Samples } from '../state/state.ts';
+import type { Figures, ResourceId, TimedSample } from '../state/state.ts';
 import type { StateStore } from '../state/store.ts';
-import { initialTrends, pathTrendId, SAMPLE_MS, SAMPLES_KEPT } from '../state/trends.ts';
+import { pathTrendId, SAMPLE_MS, SPANS, spanMs } from '../state/trends.ts';
 import { diskAt, memoryAt, nodeCpuMs, requestsAt, unitCpuMs, unitMemoryAt } from './sim/usage.ts';
 import type { World } from './sim/world.ts';
 
@@ -41,20 +41,26 @@ const measureNode = (
   return [[`node:${node}`, host], ...usage, ...traffic];
 };
 
-/** The samples up to the start of the demo, oldest first. A cluster that boots for the first time has none. */
-const pastSamples = (world: World): Samples =>
-  Array.from({ length: world.scenario.begins === 'fresh' ? 0 : SAMPLES_KEPT }, (_, index) => {
-    const measurements = world
-      .nodes()
-      .flatMap((node) => measureNode(world, node, (index - SAMPLES_KEPT) * SAMPLE_MS));
-    return new Map(
+/** The periods of the last hour before the demo's start, in the slots of the shortest span that has them, ms. */
+const PAST_PERIODS = SPANS.slice(0, 2).flatMap(({ slots, slotMs }, spanIndex) =>
+  Array.from({ length: slots }, (_, index) => [-(index + 1) * slotMs, -index * slotMs] as const).filter(
+    ([, toMs]) => spanIndex === 0 || -toMs >= spanMs(SPANS[0]),
+  ),
+);
+
+/** A cluster that boots for the first time has no past. */
+const pastSamples = (world: World, startedAtMs: number): readonly TimedSample[] =>
+  (world.scenario.begins === 'fresh' ? [] : PAST_PERIODS).map(([fromMs, toMs]) => {
+    const measurements = world.nodes().flatMap((node) => measureNode(world, node, fromMs));
+    const figures = new Map(
       [...Map.groupBy(measurements, ([id]) => id)].map(([id, group]) => [
         id,
-        aggregateFigures(group.map(([, figures]) => figures)),
+        aggregateFigures(group.map(([, one]) => one)),
       ]),
     );
+    return { fromMs: startedAtMs + fromMs, toMs: startedAtMs + toMs, figures };
   });
 
 /** Gives a console that has just started the past of this world. */
 export const loadDemoTrends = (store: StateStore, world: World): void =>
-  store.dispatch({ kind: 'loaded', data: { trends: initialTrends(pastSamples(world)) } });
+  store.dispatch({ kind: 'past-samples', samples: pastSamples(world, store.getState().facts.startedAtMs) });

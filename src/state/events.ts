@@ -12,7 +12,17 @@ import type { Rollout, RolloutPlan } from '../model/rollout.ts';
 import type { Topology } from '../model/topology.ts';
 import type { Command } from './keys/bindings.ts';
 import type { MainView } from './main-views.ts';
-import type { AppState, IgnoredKeys, Mode, Notice, NoticeTone, PaneTab, ResourceId, Ui } from './state.ts';
+import type {
+  AppState,
+  IgnoredKeys,
+  Mode,
+  Notice,
+  NoticeTone,
+  PaneTab,
+  ResourceId,
+  TimedSample,
+  Ui,
+} from './state.ts';
 
 /** The command or the navigation that a palette entry stands for. */
 export type PaletteChoice =
@@ -51,7 +61,8 @@ type LoadedField =
   | 'unitPreview'
   | 'activities'
   | 'versions'
-  | 'trends'
+  | 'earlierEvents'
+  | 'pastIncidents'
   | 'otherClusters'
   | 'config'
   | 'liveStatus';
@@ -74,6 +85,8 @@ export type AppEvent =
     }
   /** Replaces parts of the state that are loaded elsewhere, and that need no new evaluation. */
   | { readonly kind: 'loaded'; readonly data: Partial<Pick<AppState, LoadedField>> }
+  /** Adds samples from before the console's start to the graphs. */
+  | { readonly kind: 'past-samples'; readonly samples: readonly TimedSample[] }
   /** Carries the view, cursor and filter in `ui` over when the screen switches between the past and the present. */
   | { readonly kind: 'copy-view-settings'; readonly ui: Ui }
   | { readonly kind: 'fleet'; readonly report: FleetReport }

@@ -51,6 +51,9 @@ export const createPastState = (state: AppState): AppState => ({
   config: undefined,
   pausedData: undefined,
   earlierIncident: undefined,
+  // A recorded moment has the events of its own console, and no graphs.
+  earlierEvents: undefined,
+  trends: undefined,
   interrupted: undefined,
   liveStatus: liveStatusOf(state),
   ui: { ...state.ui, marks: new Set(), notice: undefined },

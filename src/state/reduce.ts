@@ -32,7 +32,7 @@ import { rowIds } from './rows.ts';
 import { cursorIndex, scrollToShow } from './selection.ts';
 import { type AppState, type Dialog, type NoticeTone, topFrame } from './state.ts';
 import { editText, typeText } from './text-input.ts';
-import { withTrends } from './trends.ts';
+import { withPastSamples, withTrends } from './trends.ts';
 
 export const EVENTS_KEPT = 1000;
 
@@ -169,6 +169,8 @@ const apply = (state: AppState, event: AppEvent): StateChange => {
       );
       return isUnchanged ? state : keepCursorInPlace(state, { ...state, ...event.data });
     }
+    case 'past-samples':
+      return withPastSamples(state, event.samples);
     case 'copy-view-settings':
       return withViewSettings(state, event.ui);
     case 'fleet':

@@ -13,6 +13,8 @@ import {
   type OperatorActionEvent,
   operatorActionEvent,
 } from '../history/incident/action-events.ts';
+import { incidentEvent, isIncidentEvent } from '../history/incident/incident-events.ts';
+import type { EndedIncident } from '../history/incident/incident-times.ts';
 import { type OperatorAction, operatorActionsOf } from '../history/incident/operator-actions.ts';
 import { isNodeEvent, type NodeEvent, nodeEvents } from '../history/node-events.ts';
 import { type NewsEntry, newsWindowOf, rankedNews } from '../history/what-is-new.ts';
@@ -258,24 +260,38 @@ const repeatsVerdict = (event: ClusterEvent, verdictTimes: ReadonlySet<number>):
   verdictTimes.has(event.atMs);
 
 /** Returns all events, actions and changes, newest first. Events before the console started come from journals. */
+/** A journal notes a change at most this long before or after a console does, ms. */
+const SAME_CHANGE_MS = 10_000;
+
+const isSameChange = (one: ClusterEvent, other: ClusterEvent): boolean =>
+  Math.abs(one.atMs - other.atMs) < SAME_CHANGE_MS && eventSubject(one) === eventSubject(other);
+
 const allEventsOf = (state: AppState): readonly ClusterEvent[] => {
   const { events, facts } = displayedData(state);
-  const journalEvents = state.journals.filter(({ atMs }) => atMs < facts.startedAtMs);
-  const ownEvents = [...state.laterEvents, ...events];
+  const { earlierEvents = [], pastIncidents = [] } = state;
+  const journalEvents = state.journals.filter(
+    (event) => event.atMs < facts.startedAtMs && !earlierEvents.some((other) => isSameChange(event, other)),
+  );
+  const ownEvents = [...state.laterEvents, ...events, ...earlierEvents];
   const verdictTimes = new Set(ownEvents.flatMap((event) => (isEvidence(event) ? [] : event.atMs)));
   const actions = actionEventsOf(state);
   return mergeEventsByTime(
     mergeEventsByTime(
-      [...ownEvents.filter((event) => !repeatsVerdict(event, verdictTimes)), ...journalEvents],
-      actions,
+      mergeEventsByTime(
+        ownEvents.filter((event) => !repeatsVerdict(event, verdictTimes)),
+        journalEvents,
+      ),
+      mergeEventsByTime(pastIncidents.map(incidentEvent), actions),
     ),
     nodeEventsOf(state).filter((event) => !hasOtherRow(event, actions, journalEvents)),
   );
 };
 
 /** The kind of an event that changes no verdict, in one word: "log", "package", "cause". */
-export const eventLabel = (event: ClusterEvent): string | undefined =>
-  isNodeEvent(event) ? event.report.label : event.evidence?.label;
+export const eventLabel = (event: ClusterEvent): string | undefined => {
+  if (isIncidentEvent(event)) return 'incident';
+  return isNodeEvent(event) ? event.report.label : event.evidence?.label;
+};
 
 /** The text of an event, with the account that ran a command, or the number of equal log lines. */
 export const eventText = (event: ClusterEvent): string => {
@@ -305,6 +321,7 @@ export const eventRowsOf = oncePerState((state): readonly ClusterEvent[] => {
 export const eventRowId = (event: ClusterEvent): ResourceId => {
   if (isQueued(event)) return `queued:${event.job.id}@${event.node}`;
   if (isNodeEvent(event)) return `act:${event.report.id}`;
+  if (isIncidentEvent(event)) return `act:incident ${event.atMs}`;
   return isOperatorActionEvent(event) ? `act:${event.action.id}` : `event:${event.seq}`;
 };
 
@@ -365,6 +382,11 @@ const selectedIn =
   };
 
 export const selectedEvent = selectedIn('events', eventRowsOf);
+
+export const selectedIncident = (state: AppState): EndedIncident | undefined => {
+  const event = selectedEvent(state);
+  return event !== undefined && isIncidentEvent(event) ? event.incident : undefined;
+};
 export const selectedUnit = selectedIn('units', unitRowsOf);
 export const selectedStep = selectedIn('steps', nextStepsOf);
 

@@ -51,15 +51,22 @@ export type Figures = {
   readonly [Name in Figure | 'latency' | 'requests' | 'errors' | 'p95']?: number | undefined;
 };
 
-/** One sample for each 10 s, oldest first; undefined where the console did not run. */
-export type Samples = readonly (ReadonlyMap<ResourceId, Figures> | undefined)[];
+/** The figures of services, nodes and paths at one time. */
+export type Sample = ReadonlyMap<ResourceId, Figures>;
+
+/** A sample, and the period that it stands for, ms since the epoch. */
+export type TimedSample = { readonly fromMs: number; readonly toMs: number; readonly figures: Sample };
+
+/** Samples at equal steps of time, oldest first; undefined where nothing is known. */
+export type Samples = readonly (Sample | undefined)[];
 
 export type Trends = {
   /** The number of the newest sample, counted from the console's start. */
   readonly slot: number;
-  readonly samples: Samples;
-  /** The samples on the screen, which lag behind while all is healthy. */
-  readonly drawn: Samples;
+  /** For each of the spans in trends.ts: the samples by the numbers of their slots. */
+  readonly spans: readonly ReadonlyMap<number, Sample>[];
+  /** The same spans as they are on the screen, which lags behind while all is healthy. */
+  readonly drawn: readonly { readonly samples: Samples; readonly fromMs: number; readonly slotMs: number }[];
   /** The figures that any service has ever had. Their columns stay while an outage takes their values away. */
   readonly measured: ReadonlySet<keyof Figures>;
 };
@@ -191,6 +198,8 @@ export type Ui = {
   /** Targets of the next action, instead of the selected row. */
   readonly marks: ReadonlySet<InstanceId>;
   readonly treeMode: TreeMode;
+  /** The index of the span that the graphs show; by default the shortest. */
+  readonly graphSpan?: number;
   /**
    * The automatic opening of the first-boot view, which happens at most once. `due`: it may still happen. `open`: it
    * has, and no key was pressed since. `over`: the view no longer opens or closes by itself.
@@ -333,8 +342,12 @@ export type AppState = DisplayedData & {
   readonly earlierActions: readonly OperatorAction[];
   /** The commands that people ran with sudo on the nodes; empty until the effect `read-journals` has run. */
   readonly manualActions: readonly OperatorAction[];
+  /** The recorded events of the day before the console was opened, newest first. */
+  readonly earlierEvents?: readonly ClusterEvent[];
+  /** The recorded incidents that have ended, since that day began, newest first. */
+  readonly pastIncidents?: readonly EndedIncident[];
   /** The last incident before the console was opened, until the operator has looked at the past. */
-  readonly earlierIncident: EndedIncident | undefined;
+  readonly earlierIncident: Pick<EndedIncident, 'fromMs' | 'toMs' | 'sentence'> | undefined;
   /** The note for the operator while a folder with the console's own files is full. */
   readonly fullDisk?: string | undefined;
   /** A sentence for each kind of stored data that cannot be read. */

@@ -2,30 +2,24 @@
 
 import { Box } from 'ink';
 import type { Tone } from '../hooks/screen/theme.ts';
+import { useKeyLabel } from '../hooks/use-key-label.ts';
 import { useAppState } from '../hooks/use-store.ts';
 import { useTheme } from '../hooks/use-theme.ts';
 import { useViewport } from '../hooks/use-viewport.ts';
 import { groupsOf } from '../model/collections.ts';
 import type { NodeName } from '../model/inventory.ts';
-import { formatLatency } from '../model/text/durations.ts';
+import { formatClock, formatLatency } from '../model/text/durations.ts';
 import { FULL_PERCENT, HOST_FIGURES, NOTABLE_ERROR_SHARE } from '../state/figures.ts';
 import { trendIdsOf } from '../state/pane/tabs.ts';
 import { shownHealthOf } from '../state/shown-health.ts';
 import type { AppState, Figures } from '../state/state.ts';
 import { isOneHost } from '../state/state.ts';
-import { drawnSamples, trendOf } from '../state/trends.ts';
+import { drawnSpan, graphSpanOf, SPANS, spanText, trendOf } from '../state/trends.ts';
 import type { ScopeProps } from './pane/fitted-table.tsx';
 import { Row, Stack } from './parts/boxes.tsx';
 import { Label } from './parts/text.tsx';
-import {
-  curve,
-  onTimeAxis,
-  peakOf,
-  type Series,
-  serviceSeries,
-  timeAxis,
-  timeAxisText,
-} from './sparkline.ts';
+import { curve, peakOf, type Series, serviceSeries } from './sparkline.ts';
+import { width } from './text.ts';
 import { GRAPHED_FIGURES, UNIT_COLUMNS } from './tree/columns.ts';
 
 type Chart = Series & {
@@ -48,10 +42,12 @@ const serviceCharts = (trend: readonly Figures[]): readonly Chart[] =>
     ...serviceSeries(trend, name),
   })).filter(hasValues);
 
+const graphedSpan = (state: AppState) => drawnSpan(state, graphSpanOf(state));
+
 export const hostCharts = (state: AppState, node: NodeName): readonly Chart[] => {
-  const trend = trendOf(drawnSamples(state), [`node:${node}`]);
+  const trend = trendOf(graphedSpan(state)?.samples, [`node:${node}`]);
   const text = (percent: number): string => `${percent} %`;
-  const valuesOf = (name: keyof Figures) => onTimeAxis(trend.map((one) => one[name]));
+  const valuesOf = (name: keyof Figures) => trend.map((one) => one[name]);
   return HOST_FIGURES.map((name) => ({
     name,
     text,
@@ -72,10 +68,42 @@ const CHART_TITLES: Readonly<Record<string, string>> = {
   latency: 'health check',
 };
 
+/** "14:40": when the slot with this index began. */
+const slotTime = (state: AppState, index: number): string => {
+  const { fromMs = 0, slotMs = 0 } = graphedSpan(state) ?? {};
+  return formatClock(fromMs + index * slotMs, state.timeZone).slice(0, 'hh:mm'.length);
+};
+
+/** A peak stands out if it is this many times the median. Only then is its time worth knowing. */
+const OUTSTANDING_FACTOR = 2;
+
+/** "p95, peak 2.1 s at 14:40", or as much of that as fits. */
+const chartTitle = (state: AppState, { name, text, values }: Chart, columns: number): string => {
+  const sorted = values.filter((value) => value !== undefined).toSorted((a, b) => a - b);
+  const peak = sorted.at(-1) ?? 0;
+  const title = `${CHART_TITLES[name] ?? name}, peak ${text(peak)}`;
+  const timedTitle = `${title} at ${slotTime(state, values.indexOf(peak))}`;
+  const standsOut = peak > OUTSTANDING_FACTOR * (sorted[Math.floor((sorted.length - 1) / 2)] ?? 0);
+  return standsOut && width(timedTitle) <= columns ? timedTitle : title;
+};
+
+/** The least number of columns from one label of the time axis to the next. */
+const LABEL_COLUMNS = 12;
+
+/** The times below a curve of `slots` values: "14:05      14:25      14:45       now". */
+const timeAxis = (state: AppState, slots: number, columns: number): string => {
+  const count = Math.max(1, Math.floor((columns - 'now'.length) / LABEL_COLUMNS));
+  const step = Math.floor((columns - 'now'.length) / count);
+  const times = Array.from({ length: count }, (_, at) => slotTime(state, (at * step * slots) / columns));
+  const labels = times.map((time, at) => (time === times[at - 1] ? '' : time).padEnd(step));
+  return `${labels.join('').padEnd(columns - 'now'.length)}now`;
+};
+
 type Props = { readonly charts: readonly Chart[]; readonly tone?: Tone; readonly rows: number };
 
 /** Draws as many curves as fit side by side. `rows` is their height without their titles and their time axes. */
 export const Curves = ({ charts, tone = 'ok', rows }: Props) => {
+  const state = useAppState();
   const theme = useTheme();
   const viewport = useViewport();
   const space = viewport.columns - MARGINS + GAP;
@@ -86,7 +114,7 @@ export const Curves = ({ charts, tone = 'ok', rows }: Props) => {
     <Box paddingX={1} columnGap={GAP} flexShrink={0}>
       {visibleCharts.map(({ name, text, ...series }) => (
         <Stack key={name} width={columns}>
-          <Label>{`${CHART_TITLES[name] ?? name}, peak ${text(peakOf(series.values) ?? 0)}`}</Label>
+          <Label>{chartTitle(state, { name, text, ...series }, columns)}</Label>
           <Box>
             <Stack
               width={SCALE_COLUMNS}
@@ -102,7 +130,7 @@ export const Curves = ({ charts, tone = 'ok', rows }: Props) => {
             </Label>
           </Box>
           <Row paddingLeft={SCALE_COLUMNS}>
-            <Label tone="faint">{timeAxis(series.values.length, size.columns)}</Label>
+            <Label tone="faint">{timeAxis(state, series.values.length, size.columns)}</Label>
           </Row>
         </Stack>
       ))}
@@ -114,6 +142,14 @@ export const Curves = ({ charts, tone = 'ok', rows }: Props) => {
 const HEIGHT = { min: 5, max: 13 };
 const PREFERRED_COLUMNS = 1.6 * MIN_COLUMNS;
 
+/** "The last hour, on all nodes together. t shows the last day." */
+const captionText = (state: AppState, isOfAllNodes: boolean, key: string | undefined): string => {
+  const span = graphSpanOf(state);
+  const next = SPANS[(SPANS.indexOf(span) + 1) % SPANS.length] ?? span;
+  const hint = key === undefined ? '' : ` ${key} shows the last ${next.name}.`;
+  return `The ${spanText(state, span)}${isOfAllNodes ? ', on all nodes together' : ''}.${hint}`;
+};
+
 /**
  * The graphs of the pane, in as many rows as fit. Errors are drawn if there were any, and the checks' latency if
  * there is little else.
@@ -121,7 +157,8 @@ const PREFERRED_COLUMNS = 1.6 * MIN_COLUMNS;
 export const Graphs = ({ scope }: ScopeProps) => {
   const state = useAppState();
   const { columns, rows } = useViewport();
-  const samples = drawnSamples(state) ?? [];
+  const samples = graphedSpan(state)?.samples ?? [];
+  const spanKey = useKeyLabel('graph-span');
   const [node] = scope.wholeNodes.length === 1 ? scope.wholeNodes : [];
   const availableCharts = node ? hostCharts(state, node) : serviceCharts(trendOf(samples, trendIdsOf(scope)));
   const charts = availableCharts.filter(({ name, values }) =>
@@ -141,7 +178,7 @@ export const Graphs = ({ scope }: ScopeProps) => {
         <Curves key={band[0].name} charts={band} tone={tone} rows={Math.max(2, height - 2)} />
       ))}
       <Row paddingLeft={1}>
-        <Label tone="faint">{`The ${timeAxisText(samples.length)}${node || isOneHost(state) ? '' : ', on all nodes together'}.`}</Label>
+        <Label tone="faint">{captionText(state, node === undefined && !isOneHost(state), spanKey)}</Label>
       </Row>
     </>
   );

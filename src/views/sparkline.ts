@@ -4,7 +4,6 @@ import type { Size } from '../hooks/screen/layout.ts';
 import type { Theme } from '../hooks/screen/theme.ts';
 import type { CheckSample } from '../model/cluster-schema.ts';
 import type { Figures } from '../state/state.ts';
-import { SAMPLE_MS } from '../state/trends.ts';
 import type { GRAPHED_FIGURES } from './tree/columns.ts';
 
 /** The scale never ends below this: differences between such short latencies are irrelevant. */
@@ -35,24 +34,6 @@ export const peakOf = (values: Series['values']): number | undefined => {
   return knownValues.length === 0 ? undefined : Math.max(...knownValues);
 };
 
-const SAMPLES_PER_MINUTE = 60_000 / SAMPLE_MS;
-
-/** Pads samples on the left to one minute. From then on, the time axis grows with the samples. */
-export const onTimeAxis = (values: Series['values']): Series['values'] => [
-  ...new Array<undefined>(Math.max(0, SAMPLES_PER_MINUTE - values.length)),
-  ...values,
-];
-
-const minutesText = (samples: number): string =>
-  `${Math.max(1, Math.round(samples / SAMPLES_PER_MINUTE))} min`;
-
-/** The time that a curve of so many samples covers: "last 3 min". */
-export const timeAxisText = (samples: number): string => `last ${minutesText(samples)}`;
-
-/** The labels at both ends of a curve that is `columns` wide: "3 min ago      now". */
-export const timeAxis = (samples: number, columns: number): string =>
-  `${`${minutesText(samples)} ago `.padEnd(columns - 'now'.length)}now`;
-
 /** The next of 1, 2, 5, 10, 20 and so on. A scale that ends there is easy to read, and seldom changes. */
 const roundedUp = (value: number): number => {
   const power = 10 ** Math.floor(Math.log10(value));
@@ -75,7 +56,7 @@ export const serviceSeries = (trend: readonly Figures[], name: (typeof GRAPHED_F
     requests: roundedUp(Math.max(1, HEADROOM * peak)),
     errors: roundedUp(Math.max(0.1, peak)),
   };
-  return { values: onTimeAxis(values), top: scaleTops[name] };
+  return { values, top: scaleTops[name] };
 };
 
 /** Draws a curve as lines of text. Each column shows the peak of its values, or the `axis` mark if it has none. */

@@ -21,8 +21,9 @@ import { type AppStore, createStoreFrom } from '../../state/store.ts';
 /** A notice appears if the search takes longer than this. Searching a day of many nodes takes seconds. */
 const SLOW_SEARCH_MS = 500;
 
-/** The modules take as long to load as the first jump itself, so they are preloaded this long after the start. */
-const PRELOAD_AFTER_MS = 5000;
+/** Reading the past must not delay the first verdict, so it begins once the cluster is healthy, or after this time. */
+const LOAD_AFTER_MS = 5000;
+/** The modules take as long to load as the first jump itself, so they are loaded together with the past. */
 const loadModules = () =>
   Promise.all([import('../../history/recording/reader.ts'), import('../replay/player.ts')]);
 
@@ -31,11 +32,12 @@ const loadModules = () =>
  */
 export const createHistoryBrowser = (
   screen: ScreenStore,
-  { store, config }: Pick<App, 'store' | 'config'>,
+  app: Pick<App, 'store' | 'config' | 'collect' | 'connections'>,
   clock: Clock,
   journals: Pick<Journals, 'read'>,
   terminalEffects: Partial<EffectHandlers<TerminalEffectKind>>,
 ): EffectHandlers<'travel'> & { readonly stop: () => void } => {
+  const { store, config } = app;
   const recordingCache: FileSummaryCache = new Map();
   /** Set while a recorded moment is shown or searched for. */
   let closeCurrentVisit: (() => void) | undefined;
@@ -120,28 +122,27 @@ export const createHistoryBrowser = (
     if (!isFound && notice !== undefined) store.dispatch({ kind: 'notice', ...notice });
   };
 
-  /** Loads the last incident and the actions from before the console was opened. */
-  const loadRecentHistory = async (): Promise<void> => {
-    const [{ readEarlierActions, readLastIncident }] = await Promise.all([
-      import('./recent-history.ts'),
-      loadModules(),
-    ]);
-    const { inventory, facts } = store.getState();
-    const { audit, record } = config();
-    const actions = await readEarlierActions(audit.file, inventory, facts.startedAtMs);
-    if (actions.length > 0) store.dispatch({ kind: 'loaded', data: { earlierActions: actions } });
-    const incident = await readLastIncident(record.directory, recordingCache, clock.now());
-    if (incident !== undefined && !hasOpenedPast)
-      store.dispatch({ kind: 'loaded', data: { earlierIncident: incident } });
+  let isStopped = false;
+  let stopLoading: (() => void) | undefined;
+  const startLoading = async (): Promise<void> => {
+    unsubscribe();
+    clearTimeout(loadTimer);
+    const [{ loadRecentHistory }] = await Promise.all([import('./recent-history.ts'), loadModules()]);
+    if (!isStopped) stopLoading ??= loadRecentHistory(app, clock, recordingCache, () => hasOpenedPast);
   };
-
-  const preloadTimer = setTimeout(() => void loadRecentHistory().catch(() => {}), PRELOAD_AFTER_MS).unref();
+  const loadTimer = setTimeout(() => void startLoading(), LOAD_AFTER_MS).unref();
+  const unsubscribe = store.subscribe(({ cluster }) => {
+    if (cluster.headline.verdict === 'ok') void startLoading();
+  });
   return {
     travel: ({ to }) => {
       if (closeCurrentVisit === undefined) void visitPast(to);
     },
     stop: () => {
-      clearTimeout(preloadTimer);
+      isStopped = true;
+      unsubscribe();
+      clearTimeout(loadTimer);
+      stopLoading?.();
       closeCurrentVisit?.();
     },
   };

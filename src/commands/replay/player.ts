@@ -5,7 +5,7 @@
 
 import { operatorActionsOf } from '../../history/incident/operator-actions.ts';
 import { findIncidentAt } from '../../history/recording/find-incidents.ts';
-import type { Moment } from '../../history/recording/moment.ts';
+import { type Moment, renumberByTime } from '../../history/recording/moment.ts';
 import type { Recording } from '../../history/recording/reader.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { reasonIn } from '../../lib/error-code.ts';
@@ -43,12 +43,6 @@ type JumpResult = 'displayed' | 'missing' | 'failed' | 'busy';
 /** The events after a moment are listed for this time, and up to this number. */
 const UPCOMING_WINDOW_MS = 600_000;
 const UPCOMING_EVENTS_MAX = 200;
-
-/** Renumbers an event by its time, because each recording console counted its own events from 1. */
-const renumberByTime = (event: ClusterEvent): ClusterEvent => ({
-  ...event,
-  seq: Math.floor(event.atMs) * 1000 + (event.seq % 1000),
-});
 
 /** Returns the time just before a change. Moments have whole milliseconds. */
 const justBefore = (changeMs: number | undefined): number | undefined =>

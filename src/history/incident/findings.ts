@@ -7,6 +7,7 @@ import { type Clue, cluesOf } from '../../diagnose/clues/clues.ts';
 import { detectorOf } from '../../diagnose/detectors/list.ts';
 import { claimOf } from '../../diagnose/link/claims.ts';
 import { causeText, isAgeUnknown } from '../../diagnose/reasons/cause-text.ts';
+import { CLOCK_UNCERTAINTY_MS } from '../../facts/node-clock.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { type Claim, type Finding, type FindingId, subjectName } from '../../model/finding.ts';
 import type { InstanceId, NodeName } from '../../model/inventory.ts';
@@ -67,6 +68,10 @@ export const sampleFinding = (cause: Finding, cluster: Cluster): FindingSample =
   // `changed.toMs` is when the first failed check was sent. The fault may have begun while that check was waiting.
   const latestMs = Math.min(cause.changeInterval.toMs + cluster.options.timeoutMs, cluster.atMs);
   const isUndated = isAgeUnknown(cause, cluster.facts);
+  const observedOnset = isUndated ? undefined : { fromMs: cause.changeInterval.fromMs, toMs: latestMs };
+  // systemd keeps only the last crash of a unit, whereas the journal has the first of a series.
+  const { firstMs = Infinity } = cause.recurrence ?? {};
+  const hasOlderEpisode = firstMs < Math.min(cluster.facts.startedAtMs, observedOnset?.fromMs ?? Infinity);
   return {
     id: cause.id,
     claim: claimOf(cause),
@@ -77,9 +82,18 @@ export const sampleFinding = (cause: Finding, cluster: Cluster): FindingSample =
     hidesInstances: detectorOf(cause).hidesInstances === true,
     log: cause.log,
     clues: cluesOf(cause, cluster),
-    isOlder: cause.predatesConsole ?? isUndated,
-    onset: isUndated ? undefined : { fromMs: cause.changeInterval.fromMs, toMs: latestMs },
+    isOlder: hasOlderEpisode || (cause.predatesConsole ?? isUndated),
+    onset: hasOlderEpisode ? { fromMs: firstMs, toMs: firstMs } : observedOnset,
   };
+};
+
+/**
+ * Samples with the same key form one phase, which keeps only the newest of them. An attempt to repair a fault renews
+ * its onset and its last change, so it must begin a new phase.
+ */
+export const phaseKeyOf = ({ id, summary, log, isOlder, onset, clues }: FindingSample): string => {
+  const changeMs = clues.find(({ label }) => label === 'change')?.observation?.sinceMs;
+  return [id, summary, log, isOlder && onset && Math.round(onset.fromMs / SPREAD_MS), changeMs].join('\n');
 };
 
 const sizeOf = ({ subjects, affected }: FindingSample): number => subjects.length + affected.length;
@@ -99,12 +113,19 @@ const mergePhases = (phases: readonly Fault[], isMain: (phase: Fault) => boolean
     sizeOf(phase),
     phase.toMs - phase.fromMs,
   ]);
-  const clues: Clue[] = [];
-  for (const phase of rankedPhases) {
-    clues.push(...phase.clues.filter(({ label }) => !clues.some((existing) => existing.label === label)));
-  }
-  const { onset, isOlder = false } = phases[0] ?? {};
   const period = enclosingPeriod(phases);
+  const { isOlder = false } = phases[0] ?? {};
+  // The node's own record of an older fault arrives only after the first failed checks.
+  const onsets = (isOlder ? phases : phases.slice(0, 1)).flatMap((phase) => phase.onset ?? []);
+  const [onset] = onsets
+    .filter(({ fromMs }) => fromMs <= period.fromMs)
+    .toSorted((a, b) => a.fromMs - b.fromMs);
+  // A later phase begins at an attempt to repair the fault, and takes that attempt for its last change.
+  const followsFault = ({ label, observation }: Clue): boolean =>
+    label === 'change' && (observation?.sinceMs ?? 0) > (onset?.toMs ?? period.fromMs) + CLOCK_UNCERTAINTY_MS;
+  const clues: Clue[] = [];
+  for (const clue of rankedPhases.flatMap((phase) => phase.clues))
+    if (!followsFault(clue) && !clues.some(({ label }) => label === clue.label)) clues.push(clue);
   return rankedPhases.slice(0, 1).map((largest) => ({
     ...largest,
     ...period,

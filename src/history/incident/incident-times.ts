@@ -3,7 +3,7 @@
  * that, which are much faster to read than its states. Pure.
  */
 
-import type { ClusterEvent } from '../../model/cluster.ts';
+import type { ClusterEvent, Verdict } from '../../model/cluster.ts';
 import { isProblemVerdict } from '../../model/lookup.ts';
 import type { Period } from './tracker.ts';
 
@@ -15,8 +15,17 @@ export type VerdictChange = Pick<
 /** `toMs` is absent while the incident lasts. */
 export type IncidentTimes = { readonly fromMs: number; readonly toMs?: number };
 
-/** An incident that has ended. `sentence` is the title of its report. */
-export type EndedIncident = Period & { readonly sentence: string };
+export type EndedIncident = Period & {
+  /** The worst verdict, and the sentence of that time, which is also the title of the incident's report. */
+  readonly verdict: Verdict;
+  readonly sentence: string;
+  /** "Cause: redis on node03, failed"; absent if the header had no such line. */
+  readonly cause?: string | undefined;
+  /** The worst state lasted until just before this time. */
+  readonly worstUntilMs: number;
+  /** No console saw the incident end, so it may have ended before `toMs`. */
+  readonly isEndUnseen?: boolean;
+};
 
 /** An incident to which later changes may still be added. `outageEndMs`: when the cluster was last down. */
 type Draft = { id: number | undefined; fromMs: number; toMs?: number; outageEndMs?: number };

@@ -6,7 +6,7 @@
 
 import { presentEffects } from '../../diagnose/impact/user-impact.ts';
 import { failingRequests } from '../../diagnose/signals/requests.ts';
-import { localTimeAt } from '../../facts/node-clock.ts';
+import { CLOCK_UNCERTAINTY_MS, localTimeAt } from '../../facts/node-clock.ts';
 import type { CapabilityState, Cluster, ServiceState } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { Change, Changes } from '../../model/node-changes.ts';
@@ -16,6 +16,7 @@ import {
   type FindingSample,
   faultFindings,
   mergeFindings,
+  phaseKeyOf,
   SPREAD_MS,
   sampleFinding,
   TRANSIENT_MS,
@@ -99,6 +100,12 @@ const requestLosses = (cluster: Cluster): readonly Loss[] =>
     isMeasured: true,
   }));
 
+/** An incident that the console has found at its start began when the node says that its main fault did. */
+const startOf = (period: Period, mainFault: Fault | undefined): number =>
+  mainFault?.isOlder && mainFault.onset && period.fromMs - mainFault.fromMs < SPREAD_MS
+    ? Math.min(period.fromMs, mainFault.onset.fromMs + CLOCK_UNCERTAINTY_MS, mainFault.onset.toMs)
+    : period.fromMs;
+
 /** Call `add` with each state of the cluster, oldest first, and then `finish`. */
 export const createIncident = () => {
   const trackers = {
@@ -106,7 +113,7 @@ export const createIncident = () => {
     headlines: createTracker<HeadlineSample>(),
     services: createTracker<ServiceSample>(),
     losses: createTracker<Loss>(),
-    findings: createTracker<FindingSample>(({ id, summary, log }) => [id, summary, log].join('\n')),
+    findings: createTracker<FindingSample>(phaseKeyOf),
   };
   // These maps outlast a restart of the recording console, which begins without any facts.
   const capabilities = new Map<string, Loss>();
@@ -158,6 +165,7 @@ export const createIncident = () => {
     const impactMs = totalMs(statuses.filter(({ mayAffectUsers }) => mayAffectUsers));
     return {
       ...period,
+      fromMs: startOf(period, mainFault),
       worst,
       healthyMs: statuses.find(({ verdict, fromMs }) => verdict === 'ok' && fromMs >= period.toMs)?.fromMs,
       faults: faults.map((fault) => ({ ...fault, recovery: recoveryOf(fault, finalCluster, firstBootIds) })),

@@ -1,6 +1,9 @@
-/** Finds the incidents in a recording: all of them for the report, and the latest one for the console. */
+/** Finds the incidents in a recording: all of them for the report, and the recent ones for the console. */
 
 import { setImmediate } from 'node:timers/promises';
+import { asSentence } from '../../diagnose/impact/user-impact.ts';
+import type { Cluster } from '../../model/cluster.ts';
+import { pick } from '../../model/collections.ts';
 import { isProblemVerdict } from '../../model/lookup.ts';
 import { sortByScores } from '../../model/sort-by-scores.ts';
 import {
@@ -51,21 +54,25 @@ export const findIncidentAt = async (
 };
 
 /** A console mentions the incidents and actions of this time before its start. */
-export const RECENT_MS = 12 * 3_600_000;
+export const RECENT_MS = 24 * 3_600_000;
 
 /** A shorter incident is mentioned only if the cluster was down, because every restart degrades it for a moment. */
 const NOTEWORTHY_MS = 60_000;
 
-/** Evaluating every state of a long incident takes minutes, so only this many are evaluated. */
-const SAMPLES_MAX = 12;
+/** Evaluating every state of a long incident takes minutes, so only this many are: of the last, and of earlier ones. */
+const SAMPLES_MAX = { last: 12, earlier: 4 };
+const INCIDENTS_MAX = 30;
 
-/** Returns the last incident before `nowMs`; undefined if it has not ended, or was too short to mention. */
-export const findLastIncident = async (
-  recording: Pick<Recording, 'changesNewestFirst' | 'at'>,
-  nowMs: number,
+const causeLineOf = ({ headline: { cause, causeLabel } }: Cluster): string | undefined =>
+  cause && causeLabel && `${asSentence(causeLabel)}: ${cause}`;
+
+/** Describes an incident by its worst state; undefined if it was too short to mention. `changes` are oldest first. */
+const describeIncident = async (
+  recording: Pick<Recording, 'at'>,
+  { fromMs, toMs }: Period,
+  changes: readonly VerdictChange[],
+  maxSamples: number,
 ): Promise<EndedIncident | undefined> => {
-  const { fromMs, toMs, changes } = await findIncidentAt(recording, nowMs, nowMs - RECENT_MS);
-  if (fromMs === undefined || toMs === undefined) return undefined;
   // The state is constant between two changes, so one sample stands for each such period.
   const periods: (Period & { readonly isDown: boolean })[] = [];
   let isDown = false;
@@ -76,14 +83,50 @@ export const findLastIncident = async (
     if (isOfCluster(change)) isDown = to === 'down';
   }
   if (toMs - fromMs < NOTEWORTHY_MS && !periods.some((period) => period.isDown)) return undefined;
-  const statuses: (ClusterStatus & Period)[] = [];
+  const statuses: (ClusterStatus & Period & Pick<EndedIncident, 'cause'>)[] = [];
   const rankedPeriods = sortByScores(periods, (period) => [period.isDown, period.toMs - period.fromMs]);
-  for (const period of rankedPeriods.slice(0, SAMPLES_MAX)) {
+  for (const period of rankedPeriods.slice(0, maxSamples)) {
     const moment = await recording.at(period.toMs - 1);
-    if (moment !== undefined) statuses.push({ ...statusOf(moment.cluster), ...period });
+    if (moment !== undefined)
+      statuses.push({ ...statusOf(moment.cluster), ...period, cause: causeLineOf(moment.cluster) });
     // The console must stay responsive meanwhile.
     await setImmediate();
   }
   const worst = worstStatus(statuses);
-  return worst && { fromMs, toMs, sentence: worst.sentence };
+  // A console that starts after the end finds a healthy cluster, without having seen it recover.
+  const isEndUnseen = changes.some(
+    (change) => isOfCluster(change) && change.atMs === toMs && (change.from ?? 'unknown') === 'unknown',
+  );
+  return (
+    worst && {
+      fromMs,
+      toMs,
+      isEndUnseen,
+      ...pick(worst, 'verdict', 'sentence', 'cause'),
+      worstUntilMs: worst.toMs,
+    }
+  );
 };
+
+/** Yields the incidents that have ended between `sinceMs` and `nowMs`, newest first, without those too short to mention. */
+export async function* findRecentIncidents(
+  recording: Pick<Recording, 'changesNewestFirst' | 'at'>,
+  nowMs: number,
+  sinceMs = nowMs - RECENT_MS,
+): AsyncGenerator<EndedIncident> {
+  let untilMs = nowMs;
+  let count = 0;
+  while (count < INCIDENTS_MAX) {
+    const { fromMs, toMs, changes } = await findIncidentAt(recording, untilMs, sinceMs);
+    if (fromMs === undefined) return;
+    // An incident that the next one follows without a pause ends where that one begins.
+    const endMs = toMs ?? (untilMs < nowMs ? untilMs : undefined);
+    const maxSamples = count === 0 ? SAMPLES_MAX.last : SAMPLES_MAX.earlier;
+    const incident =
+      endMs && (await describeIncident(recording, { fromMs, toMs: endMs }, changes, maxSamples));
+    untilMs = fromMs - 1;
+    if (!incident) continue;
+    count += 1;
+    yield incident;
+  }
+}

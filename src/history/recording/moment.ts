@@ -112,3 +112,9 @@ export const applyStoredRollouts = (
   }
   return actions.reduce(withAction, rollouts);
 };
+
+/** Renumbers an event by its time, because each recording console counted its own events from 1. */
+export const renumberByTime = (event: ClusterEvent): ClusterEvent => ({
+  ...event,
+  seq: Math.floor(event.atMs) * 1000 + (event.seq % 1000),
+});

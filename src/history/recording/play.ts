@@ -3,7 +3,7 @@
 import { evaluateCluster } from '../../diagnose/evaluate.ts';
 import { applyObservations } from '../../facts/fold-facts.ts';
 import type { EvaluationOptions } from '../../model/cluster.ts';
-import { createFileDecoder, type DecodedMoment, timeIn } from './decode.ts';
+import { createFileDecoder, type DecodedMoment, timeIn, timesIn } from './decode.ts';
 import { applyStoredRollouts, type Moment, type RecordedConsoleState } from './moment.ts';
 
 const EVENTS_KEPT = 1000;
@@ -60,5 +60,29 @@ export function* momentsOf(
     state = { ...state, cluster: evaluateCluster({ ...state, previous: state.cluster }) };
     if (moment.atMs < fromMs) continue;
     yield { ...state, observations: moment.observations, changes: moment.changes };
+  }
+}
+
+/**
+ * Yields the state of one file at its first moment, and then whenever `stepMs` have passed. Only these moments are
+ * evaluated, and those after the last of them are not even decoded. Throws like `momentsOf`.
+ */
+export function* sampledStatesOf(lines: readonly string[], stepMs: number): Generator<RecordedConsoleState> {
+  const { start, read, previousEvaluation } = createFileDecoder(lines);
+  const lastMs = timesIn(lines).at(-1) ?? 0;
+  let state = start;
+  let skipped: DecodedMoment[] = [];
+  let dueMs = Number.NEGATIVE_INFINITY;
+  for (const line of lines.slice(2)) {
+    if (timeIn(line) < dueMs) {
+      skipped.push(read(line));
+      continue;
+    }
+    const previous = previousEvaluation();
+    state = advance(state, [...skipped, read(line)]);
+    skipped = [];
+    yield { ...state, cluster: evaluateCluster({ ...state, previous }) };
+    dueMs = state.nowMs + stepMs;
+    if (dueMs > lastMs) return;
   }
 }

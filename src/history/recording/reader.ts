@@ -11,9 +11,9 @@ import type { ClusterEvent } from '../../model/cluster.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { changesIn, createFileDecoder, lastChangeBefore, timesIn } from './decode.ts';
 import { fileName, recordedFiles } from './format.ts';
-import type { Moment } from './moment.ts';
+import type { Moment, RecordedConsoleState } from './moment.ts';
 import { EmptyRecording, NewerRecording, UnreadableRecording } from './parse.ts';
-import { momentsOf } from './play.ts';
+import { momentsOf, sampledStatesOf } from './play.ts';
 import {
   type FileSummaryCache,
   filesIn,
@@ -29,6 +29,9 @@ export type Range = {
   readonly toMs?: number;
 };
 
+/** A recorded state, and the period that it stands for. */
+export type SampledState = Required<Range> & { readonly state: RecordedConsoleState };
+
 export type Recording = {
   /** The cluster's name in the newest file. */
   readonly cluster: string;
@@ -43,6 +46,14 @@ export type Recording = {
   readonly moments: (range?: Range) => AsyncGenerator<Moment, void>;
   /** Returns the last moment that is not later than this time; undefined before the first one. */
   readonly at: (atMs: number) => Promise<Moment | undefined>;
+  /**
+   * Yields some states in the range, the newest file first. `stepMsAt` chooses their distance for a file, from its end
+   * and from whether it has changes.
+   */
+  readonly samples: (
+    range: Required<Range>,
+    stepMsAt: (untilMs: number, hasChanges: boolean) => number,
+  ) => AsyncGenerator<SampledState>;
   /** The changes until this time, newest first. */
   readonly changesNewestFirst: (atMs: number) => AsyncGenerator<ClusterEvent>;
   /**
@@ -186,6 +197,22 @@ export const openRecording = async (
     }
   };
 
+  /** Yields the readable samples of one span that lie in the range. */
+  function* samplesIn(lines: readonly string[], span: Span, range: Required<Range>, stepMs: number) {
+    // A console that was suspended has recorded nothing until its next file.
+    const untilMs = Math.min(span.untilMs, range.toMs, (timesIn(lines).at(-1) ?? 0) + MAX_LOST_MS);
+    try {
+      for (const state of lines.length === 0 ? [] : sampledStatesOf(lines, stepMs)) {
+        const fromMs = Math.max(state.nowMs, span.afterMs, range.fromMs);
+        const toMs = Math.min(state.nowMs + stepMs, untilMs);
+        if (state.nowMs >= untilMs) break;
+        if (fromMs < toMs) yield { state, fromMs, toMs };
+      }
+    } catch (error) {
+      reportProblem(span.path, error);
+    }
+  }
+
   const spansBetween = (fromMs: number, toMs: number): readonly Span[] =>
     spans.filter(({ startMs, untilMs }) => untilMs >= fromMs && startMs <= toMs);
 
@@ -218,6 +245,13 @@ export const openRecording = async (
         if (lastMoment !== undefined) return lastMoment;
       }
       return undefined;
+    },
+    samples: async function* (range, stepMsAt) {
+      for (const span of spansBetween(range.fromMs, range.toMs).toReversed()) {
+        const lines = await readLines(span);
+        const stepMs = stepMsAt(Math.min(span.untilMs, range.toMs), changesOf(lines, span).length > 0);
+        yield* samplesIn(lines, span, range, stepMs);
+      }
     },
     changesNewestFirst: async function* (atMs) {
       let quietPeriod: { readonly writer: string; readonly sinceMs: number | undefined } | undefined;

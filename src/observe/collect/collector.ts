@@ -18,6 +18,7 @@ import type { LogObservation, NodeResults, NodeUnits, Observation } from '../../
 import type { Topology, UnitName } from '../../model/topology.ts';
 import type { UnitList } from '../../model/unit-list.ts';
 import type { Prober } from '../checks/prober.ts';
+import type { RequestLogs } from '../files/past-requests.ts';
 import type { RootAccess } from '../sudo/as-root.ts';
 import type { SignalFeed } from '../systemd/signal-feed.ts';
 import type { NodeShell, ShellOptions } from './shell.ts';
@@ -34,6 +35,7 @@ import type { NodeShell, ShellOptions } from './shell.ts';
  * - `balanced-action`: such an action interrupts a service that may be behind a load balancer on this node.
  * - `events`, `units-view`: the operator looks at the events, or the list of all units is due.
  * - `past`, `manual-actions`: a view needs the history of the units, or the commands that people ran with sudo.
+ * - `request-logs`: the graphs need to know which logs have the requests of the past.
  */
 export type Trigger =
   | 'login'
@@ -51,6 +53,7 @@ export type Trigger =
   | 'events'
   | 'units-view'
   | 'past'
+  | 'request-logs'
   | 'manual-actions';
 
 export type CollectRequest = {
@@ -64,6 +67,8 @@ export type CollectRequest = {
   readonly probe?: Prober['probe'];
   /** How far back the journal is read, ms. */
   readonly withinMs?: number;
+  /** Receives the logs whose requests are counted, and how far the node's clock is ahead of ours, ms. */
+  readonly onRequestLogs?: (logs: RequestLogs, aheadMs: number) => void;
   /** The maximum length of the list of all units. */
   readonly maxUnits?: number;
   /** The previous list of all units, from which CPU usage is computed. */

@@ -92,6 +92,16 @@ const tailRange = (file: LogFile, age: FileRange['age'], offset: number, maxByte
   };
 };
 
+/** A range of a file of which only the dated requests are wanted. */
+export const requestRange = (file: LogFile, from: number, bytes: number): Range => ({
+  ...rangeFieldsOf(file),
+  from,
+  bytes,
+  isMidLine: from > 0,
+  isDated: true,
+  hidesText: true,
+});
+
 /** The ranges for the first reading of a file: a sample of its beginning if it is large, and its end. */
 const firstRanges = (file: LogFile, maxBytes: number): readonly FileRange[] => {
   const tail = tailRange(file, 'latest', 0, maxBytes);

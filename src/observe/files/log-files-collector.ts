@@ -35,8 +35,9 @@ import {
   rangesToRead,
   readContents,
 } from './follow.ts';
-import { configuredFormats, knownServer, runsApplications } from './log-formats.ts';
+import { journalLogging, knownServer, runsApplications } from './log-formats.ts';
 import { fileNamesOfUnit } from './owner.ts';
+import { requestLogsOf } from './past-requests.ts';
 import type { Range, RangeContent } from './read-ranges.ts';
 import { noteUnreadLines, type SearchedLogs, searchKnownLines } from './search-known-lines.ts';
 import { strayFiles } from './stray-files.ts';
@@ -69,6 +70,8 @@ type State = LogFinderCache & {
   /** By log: the `unrotatedPath` of its files, or the name of a unit for its journal. */
   readonly qualities: Map<string, LogQuality>;
   readonly searched: SearchedLogs;
+  /** The last range of each log whose requests have been counted, by the same keys. */
+  readonly counted: Map<string, UnitRange>;
   /** Whether any log has had a request or an error within the last `IDLE_MS`. */
   needsFullSpeed?: boolean;
   /** When the logs were last read, monotonic ms. */
@@ -130,21 +133,9 @@ const isCoveredByFiles = (
     return file.unit === unit && (isDedicatedAccessLog(file) ? !logsToJournal : hasRequests);
   });
 
-/** The settings with which a unit logs to the journal or to syslog, and their formats. */
-const journalLogging = (unit: UnitName, { servers }: State) => {
-  const configuration = servers?.get(unit)?.configuration;
-  const settings =
-    configuration?.accessLogs.filter(({ destination }) => destination.kind === 'journal') ?? [];
-  const formatStrings = [...new Set(settings.flatMap(({ format }) => format ?? []))];
-  const formats = configuration
-    ? formatStrings.flatMap((format) => configuredFormats(configuration.syntax, format))
-    : [];
-  return { settings, formats };
-};
-
 /** The range of a unit's journal that is due. Undefined if it is read only now and then, or if files cover it. */
 const journalRange = (unit: UnitName, { files, nowMs }: FoundLogs, state: State): UnitRange | undefined => {
-  const { settings, formats } = journalLogging(unit, state);
+  const { settings, formats } = journalLogging(state.servers?.get(unit)?.configuration);
   const isShellSafeName = /^(?:docker\/)?\w[\w.@-]*$/u.test(unit);
   if (!isShellSafeName || isCoveredByFiles(unit, files, state, settings.length > 0)) {
     state.qualities.delete(unit);
@@ -243,17 +234,14 @@ const mayHoldOnlyErrors = ({ qualities, servers }: State, { range, content }: Ra
   );
 };
 
-/** Returns the parts of the logs whose requests show how many of them fail. */
-const accessLogParts = (state: State, results: readonly RangeResult[]): readonly AccessLogPart[] =>
-  results
-    .filter((result) => result.content.requests.length > 0 && !mayHoldOnlyErrors(state, result))
-    .map(({ range, content }) => ({
-      ...pick(range, 'unit', 'age', 'bytes', 'skipped'),
-      requests: content.requests.map(({ mayOmitSuccesses: _, ...request }) => request),
-      lastLineMs: content.lastLineMs,
-      writtenMs: range.file?.writtenMs,
-      flushDelaysMs: range.settings.flatMap(({ flushMs }) => flushMs ?? []),
-    }));
+const accessLogParts = (results: readonly RangeResult[]): readonly AccessLogPart[] =>
+  results.map(({ range, content }) => ({
+    ...pick(range, 'unit', 'age', 'bytes', 'skipped'),
+    requests: content.requests.map(({ mayOmitSuccesses: _, ...request }) => request),
+    lastLineMs: content.lastLineMs,
+    writtenMs: range.file?.writtenMs,
+    flushDelaysMs: range.settings.flatMap(({ flushMs }) => flushMs ?? []),
+  }));
 
 /** Passes on the lines that are not requests, with the time that they cover. */
 const reportTextLines = (
@@ -347,7 +335,7 @@ const unitsWithoutRequests = (
   );
   const applications = servers.length === 0 ? units.filter((unit) => !hasRequests(unit)) : [];
   return [...serversWithoutLog.map(({ unit }) => unit), ...applications].map((unit) => {
-    const { settings, formats } = journalLogging(unit, state);
+    const { settings, formats } = journalLogging(state.servers?.get(unit)?.configuration);
     return { unit, formats, logsOverUdp: settings.some(({ destination }) => 'isUdp' in destination) };
   });
 };
@@ -427,7 +415,7 @@ export const logFilesCollector = defineCollector({
   // Real requests are the best evidence of health, and an error may be the first of many.
   maySlowDown: ({ needsFullSpeed }) => !needsFullSpeed,
   isDue: (_, previous) => previous === undefined,
-  dueAt: ['outcome'],
+  dueAt: ['outcome', 'request-logs'],
   isRoutine: () => true,
   suppliesCollector: 'logErrors',
   limits: { isShared: true },
@@ -437,6 +425,7 @@ export const logFilesCollector = defineCollector({
     lastVisits: new Map(),
     qualities: new Map(),
     searched: new Map(),
+    counted: new Map(),
   }),
   read: async (run, state) => {
     const { shell, snapshot, topology, clock, analysis, analyse } = run;
@@ -463,12 +452,18 @@ export const logFilesCollector = defineCollector({
       ...reading.unread.map(({ unit }) => ({ unit, ...TOO_SLOW })),
     ];
     for (const { unit: _, ...blindSpot } of blindSpots) shell.reportBlindSpot(blindSpot);
+    // These logs show how many of their requests fail.
+    const counted = reading.results.filter(
+      (one) => one.content.requests.length > 0 && !mayHoldOnlyErrors(state, one),
+    );
+    for (const { range } of counted) state.counted.set(logKeyOf(range), range);
+    run.onRequestLogs?.(requestLogsOf(state.counted.values(), foundLogs), reading.nodeClockAheadMs);
     const { traffic } = analyse({
       kind: 'requests',
       atMs: nowMs,
       nodeNowMs: nowMs + reading.nodeClockAheadMs,
       previousMs,
-      parts: accessLogParts(state, reading.results),
+      parts: accessLogParts(counted),
       incompleteUnits: blindSpots.flatMap(({ unit }) => unit ?? []),
     });
     const strays = await readStrayFiles(run, state, foundLogs);

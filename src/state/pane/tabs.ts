@@ -16,7 +16,7 @@ import { shownHealthOf } from '../shown-health.ts';
 import type { AppState, Figures, PaneTab, ResourceId } from '../state.ts';
 import { isOneHost, topFrame } from '../state.ts';
 import { nodeRowId, nodesOfOpenPage } from '../subjects.ts';
-import { drawnSamples } from '../trends.ts';
+import { drawnSamples, withNextGraphSpan } from '../trends.ts';
 import { unitVersionsOf } from '../versions.ts';
 import { logOwnersIn } from './log.ts';
 import type { PaneScope } from './scope.ts';
@@ -128,6 +128,14 @@ export const openTabOf = (state: AppState): PaneTab | undefined => {
 export const openNextTab = (state: AppState, step: 1 | -1): AppState => {
   const tabs = paneTabsOf(state);
   return withTopView(state, { tab: tabs.at((tabs.indexOf(openTabOf(state) ?? 'log') + step) % tabs.length) });
+};
+
+/** Opens the tab of the graphs or, if they are on the screen already, switches them to their next span. */
+export const openGraphsOrNextSpan = (state: AppState): AppState => {
+  const isHidden = topFrame(state.ui).view !== 'detail' && openTabOf(state) !== 'graphs';
+  return isHidden && paneTabsOf(state).includes('graphs')
+    ? withTopView(state, { tab: 'graphs' })
+    : withNextGraphSpan(state);
 };
 
 /** The nodes whose processes the open page or the pane lists. */

@@ -21,12 +21,12 @@ import { repeatsHeadline } from '../../state/said-once.ts';
 import { markOf, type Shown, shownHealthOf, wordOf } from '../../state/shown-health.ts';
 import { type AppState, displayedData, isOneHost, isThisHost, type ResourceId } from '../../state/state.ts';
 import { isUnnamedLevel } from '../../state/tree/rows.ts';
+import { graphSpanOf, spanText } from '../../state/trends.ts';
 import { rebootReasonOf } from '../../state/versions.ts';
 import { Curves, hostCharts } from '../curves.tsx';
 import { Field, FullPageOnly, Page, Section, useIsPreview } from '../parts/page.tsx';
 import { Status } from '../parts/status.tsx';
 import { Label } from '../parts/text.tsx';
-import { timeAxisText } from '../sparkline.ts';
 import { levelName } from '../tree/tree-text.ts';
 import { BootOrderSection } from './boot-order-section.tsx';
 import { CheckSection } from './check-section.tsx';
@@ -260,7 +260,7 @@ const NodePage = ({ node }: { readonly node: NodeState }) => {
       {hasServiceProblem && serviceSection}
       <ProcessSection />
       {charts.length > 0 && !wouldCutGraphs && (
-        <Section title={`Usage, ${timeAxisText(charts[0]?.values.length ?? 0)}`}>
+        <Section title={`Usage, ${spanText(state, graphSpanOf(state))}`}>
           <Curves charts={charts} rows={state.ui.bodyRows >= TALL_CURVES_FROM_ROWS ? 6 : 2} />
         </Section>
       )}

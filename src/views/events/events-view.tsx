@@ -2,6 +2,7 @@
 
 import { blindSpotSentence } from '../../diagnose/blind-spots.ts';
 import { isOperatorActionEvent } from '../../history/incident/action-events.ts';
+import { isIncidentEvent } from '../../history/incident/incident-events.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
@@ -46,6 +47,7 @@ const Change = ({ event }: { readonly event: ClusterEvent }) => {
     return <Label tone="key">{`${into} ${longCommandOf(event) ? 'run' : event.action.verb}`}</Label>;
   if (isQueued(event)) return <Label tone="faint">{`${into} ${event.job.type}`}</Label>;
   const label = eventLabel(event);
+  if (isIncidentEvent(event)) return <Label tone={event.to}>{`${into} ${label}`}</Label>;
   if (label !== undefined) return <Label tone="key">{`${into} ${label}`}</Label>;
   const { to } = event;
   // A journal records only the state of units, so its events have no evaluated verdict.
@@ -108,6 +110,11 @@ export const EventsView = () => {
       </DataTable>
       {!isRolloutSelected && event && isOperatorActionEvent(event) && (
         <Paragraph paddingX={1} flexShrink={0}>{`${event.action.description}: ${event.reason}`}</Paragraph>
+      )}
+      {event && isIncidentEvent(event) && (
+        <Paragraph paddingX={1} flexShrink={0}>
+          {event.reason}
+        </Paragraph>
       )}
       {isRolloutSelected && (
         <Stack height="55%">

@@ -10,9 +10,9 @@ import { formatRate, formatShare } from '../../model/text/quantities.ts';
 import { NOTABLE_ERROR_SHARE } from '../../state/figures.ts';
 import type { PathRow } from '../../state/pane/tables.ts';
 import { requestRows } from '../../state/pane/tables.ts';
-import { drawnSamples, pathTrendId, trendOf } from '../../state/trends.ts';
+import { drawnSamples, pathTrendId, spanText, trendOf } from '../../state/trends.ts';
 import type { Columns } from '../parts/data-table.tsx';
-import { curve, serviceSeries, timeAxisText } from '../sparkline.ts';
+import { curve, serviceSeries } from '../sparkline.ts';
 import type { ScopeProps } from './fitted-table.tsx';
 import { FittedTable, NODES_COLUMN, serviceColumn } from './fitted-table.tsx';
 
@@ -90,7 +90,7 @@ export const RequestsTable = ({ scope }: ScopeProps) => {
       cell: ({ p95 }) => (p95 === undefined ? '' : formatLatency(p95)),
     },
     hasCurves && {
-      title: `REQ/S, ${timeAxisText(samples.length).toUpperCase()}`,
+      title: `REQ/S, ${spanText(state).toUpperCase()}`,
       tone: (row) => (hasErrors(row) ? 'faint' : 'ok'),
       cell: (row) => (row.isPerNode ? '' : curveOf(row)),
     },

@@ -45,6 +45,11 @@ const durationText = (ms: number): string => {
 export const lengthText = (periods: readonly TrackedPeriod[]): string =>
   `${periods.some(({ isOpen }) => isOpen) ? 'at least ' : ''}${durationText(totalMs(periods))}`;
 
+const olderFaultText = (fault: Fault, incidentFromMs: number): string =>
+  incidentFromMs < fault.fromMs
+    ? "The fault is older than the recording. Its start comes from the node's own records, and the durations below count only the recorded time."
+    : 'The fault is older than the recording, so all durations are lower bounds.';
+
 const summarySection = (incident: Incident, clock: TimeFormatter): readonly Block[] => {
   const { fromMs, toMs, isOpen, healthyMs, worst, faults, actions } = incident;
   const [mainFault] = faults;
@@ -55,9 +60,7 @@ const summarySection = (incident: Incident, clock: TimeFormatter): readonly Bloc
     heading(2, worst.sentence),
     ...(worst.users ? [paragraph(`Impact at the worst moment: ${worst.users}`)] : []),
     paragraph(`The incident lasted ${lengthText([incident])}, from ${clock(fromMs)} ${end}.`),
-    ...(mainFault?.isOlder
-      ? [paragraph('The fault is older than the recording, so all durations are lower bounds.')]
-      : []),
+    ...(mainFault?.isOlder ? [paragraph(olderFaultText(mainFault, fromMs))] : []),
     ...table(
       ['milestone', 'time'],
       [

@@ -2,7 +2,15 @@
 
 import { expect, it } from 'vitest';
 import type { AppState } from '../../../src/state/state.ts';
-import { drawnSamples, SAMPLE_MS, trendOf, withTrends } from '../../../src/state/trends.ts';
+import {
+  drawnSamples,
+  drawnSpan,
+  SAMPLE_MS,
+  SPANS,
+  trendOf,
+  withPastSamples,
+  withTrends,
+} from '../../../src/state/trends.ts';
 import { type Situation, sampleStore } from '../../helpers/sample-cluster.ts';
 
 /** Returns the state after taking a sample in each of these slots, in this order. */
@@ -19,9 +27,9 @@ const samplePattern = (state: AppState): string =>
     .map(({ latency }) => (latency === undefined ? ' ' : 'x'))
     .join('');
 
-it('a trend has gaps for missed samples, and covers at most 15 minutes', () => {
+it('a trend has gaps for missed samples, and covers at most ten minutes', () => {
   expect(samplePattern(sampledInSlots([0, 0, 1, 1, 6]))).toBe('xx    x');
-  expect(samplePattern(sampledInSlots([0, 100_000]))).toBe('x'.padStart(90));
+  expect(samplePattern(sampledInSlots([0, 100_000]))).toBe('x'.padStart(60));
 });
 
 it('a trend advances once a minute while healthy, and with each sample in an outage', () => {
@@ -31,6 +39,30 @@ it('a trend advances once a minute while healthy, and with each sample in an out
 });
 
 it('a trend drops samples that lie in the future after the clock is set back by more than one sampling interval', () => {
-  expect(samplePattern(sampledInSlots([0, 6, 12, 3]))).toBe('x');
+  expect(samplePattern(sampledInSlots([0, 6, 12, 3]))).toBe('  x  x');
   expect(samplePattern(sampledInSlots([0, 6, 5, 6]))).toBe('x     x');
+});
+
+it('each span begins with the past, keeps its peaks, and has gaps where nothing is known', () => {
+  const state = sampledInSlots([0]);
+  const minutesAgo = (from: number, to: number, p95: number) => ({
+    fromMs: state.facts.startedAtMs - from * 60_000,
+    toMs: state.facts.startedAtMs - to * 60_000,
+    figures: new Map([['service:shop', { p95 }]]),
+  });
+  const withPast = withPastSamples(state, [
+    minutesAgo(200, 190, 70),
+    minutesAgo(5, 2, 20),
+    minutesAgo(4, 3.5, 900),
+  ]);
+  const [minutes, hour, day] = SPANS.map((span) =>
+    trendOf(drawnSpan(withPast, span)?.samples, ['service:shop']).map(({ p95 }) => p95),
+  );
+  expect(minutes?.slice(0, 10)).toEqual([20, 20, 20, 20, 20, 20, 900, 900, 900, 20]);
+  expect(hour?.slice(-7)).toEqual([undefined, 20, 900, 20, undefined, undefined, undefined]);
+  expect(hour).toHaveLength(60);
+  expect(day?.flatMap((p95, index) => (p95 ? [[index - 143, p95]] : []))).toEqual([
+    [-20, 70],
+    [-1, 900],
+  ]);
 });

@@ -14,13 +14,21 @@ import { eventLogSubject } from '../../logs/subject.ts';
 import { canUnfold, foldSelectedRow, moveColumn, sortByNext } from '../../move.ts';
 import { selectNextProblem } from '../../next-problem.ts';
 import { replaceTop, withEffect, withTerminalHandover, withTopView, withUi } from '../../outcome.ts';
-import { openNextTab, paneTabsOf } from '../../pane/tabs.ts';
+import { openGraphsOrNextSpan, openNextTab, paneTabsOf } from '../../pane/tabs.ts';
 import { hasQuietHeader } from '../../progress-banner.ts';
 import { remotePageSubject, remotePageText, showRemotePage } from '../../remote-page.ts';
 import { markableIds } from '../../resolve-target.ts';
 import { cancelDialog } from '../../rollouts.ts';
-import { nodeToWatch, selectedGroup, selectedRollout, selectedRow, selectedSubject } from '../../rows.ts';
+import {
+  nodeToWatch,
+  selectedGroup,
+  selectedIncident,
+  selectedRollout,
+  selectedRow,
+  selectedSubject,
+} from '../../rows.ts';
 import { type AppState, displayedData, frameOf, isOneHost, topFrame } from '../../state.ts';
+import { drawnSamples } from '../../trends.ts';
 import { openSelectedRow, resetSort, showView, toggleBootRow } from '../../view-stack.ts';
 import { commandWithTarget, type KeyRow, LIST_VIEWS } from '../binding.ts';
 
@@ -35,16 +43,26 @@ export const BROWSING_KEYS = [
     command: 'open',
     scopes: LIST_VIEWS,
     title: 'open',
-    help: 'Open a page with everything known about the selected row. On a new log line, or a start or stop in the events: open the log there.',
+    help: 'Open a page with everything known about the selected row. On a new log line, or a start or stop in the events: open the log there. On an incident: show the screen of that time.',
     footer: true,
     titleNow: (state) => {
+      if (selectedIncident(state)) return 'show that time';
       const group = selectedGroup(state);
       return group ? (group.isFolded ? 'unfold' : 'fold') : eventLogSubject(state) && 'open log';
     },
     enabled: (state) =>
-      (selectedSubject(state) ?? selectedGroup(state) ?? selectedRollout(state) ?? eventLogSubject(state)) !==
-        undefined || 'nothing is selected',
+      (selectedSubject(state) ??
+        selectedGroup(state) ??
+        selectedRollout(state) ??
+        selectedIncident(state) ??
+        eventLogSubject(state)) !== undefined || 'nothing is selected',
     run: (state) => {
+      const incident = selectedIncident(state);
+      if (incident !== undefined)
+        return withEffect(showView(state, state.ui.stack[0].view), {
+          kind: 'travel',
+          to: { beforeMs: incident.worstUntilMs },
+        });
       const log = eventLogSubject(state);
       if (log !== undefined) return openEventLog(state, log);
       const node = nodeToWatch(state);
@@ -96,6 +114,17 @@ export const BROWSING_KEYS = [
     help: 'Go back to the previous tab of the pane.',
     enabled: (state) => paneTabsOf(state).length > 0 || 'nothing is selected',
     run: (state) => openNextTab(state, -1),
+  },
+  {
+    chords: ['t'],
+    isKeyOptional: true,
+    command: 'graph-span',
+    scopes: ['tree', 'nodes', 'detail'],
+    title: 'time span',
+    synonyms: ['graphs', 'history'],
+    help: 'Show the graphs of the selected row. Each further press switches between the last ten minutes, hour and day.',
+    enabled: (state) => drawnSamples(state) !== undefined || 'there are no graphs here',
+    run: openGraphsOrNextSpan,
   },
   {
     chords: [],

@@ -10,7 +10,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { createHistoryBrowser } from '../../../../src/commands/console/history-browser.ts';
 import type { Config } from '../../../../src/config/types.ts';
 import { createIncident } from '../../../../src/history/incident/incident.ts';
-import { findLastIncident } from '../../../../src/history/recording/find-incidents.ts';
+import { findRecentIncidents } from '../../../../src/history/recording/find-incidents.ts';
 import { openRecording } from '../../../../src/history/recording/reader.ts';
 import { createRecorder } from '../../../../src/history/recording/writer.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
@@ -52,10 +52,10 @@ const openConsole = () => {
   const screen = createScreenStore(store);
   const effects: Effect[] = [];
   store.onEffect((effect) => effects.push(effect));
-  const config = () => ({ record: { directory } }) as Config;
+  const config = () => ({ record: { directory }, audit: { file: join(directory, 'no-audit') } }) as Config;
   const { travel, stop } = createHistoryBrowser(
     screen,
-    { store, config },
+    { store, config, collect: async () => ({}), connections: undefined },
     clock,
     { read: async () => {} },
     {},
@@ -290,7 +290,7 @@ describe('a live console', () => {
     await session.close();
   });
 
-  test('findLastIncident returns the last recorded incident with the same summary sentence as the report', async () => {
+  test('the last recorded incident has the same summary sentence as the report', async () => {
     const session = openConsole();
     const [chainfire, flaredb] = ['chainfire', 'flaredb'].map((name) => [`${name}@node02`, `${name}@node03`]);
     for (let count = 0; count < 3; count += 1) session.poll();
@@ -303,7 +303,7 @@ describe('a live console', () => {
     const recording = await openRecording([directory]);
     const { add, finish } = createIncident();
     for await (const moment of recording.moments()) add(moment.cluster);
-    const lastIncident = await findLastIncident(recording, nowMs);
+    const [lastIncident] = await Array.fromAsync(findRecentIncidents(recording, nowMs));
     expect(lastIncident).toMatchObject({ toMs: end?.atMs, sentence: finish()?.worst.sentence });
     expect(lastIncident?.fromMs).toBeLessThanOrEqual(incidentStart?.atMs ?? 0);
     expect(lastIncident?.sentence).toMatch(pattern`^${lostQuorum('Chainfire')}`);

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { readEarlierActions, readLastIncident } from '../../../../src/commands/console/recent-history.ts';
+import { readEarlierActions } from '../../../../src/commands/console/recent-history.ts';
 import { mount } from '../../../helpers/mount.tsx';
 import { sampleStore } from '../../../helpers/sample-cluster.ts';
 
@@ -63,5 +63,4 @@ test('finds no earlier actions or incident if there is no audit file or recordin
   expect(
     await readEarlierActions(join(directory, 'none', 'audit.jsonl'), { cluster: 'prod', nodes: [] }, NOON),
   ).toEqual([]);
-  expect(await readLastIncident(join(directory, 'none'), new Map(), NOON)).toBeUndefined();
 });

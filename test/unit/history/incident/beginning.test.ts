@@ -1,7 +1,7 @@
 /** Tests how the start and end of an incident are found in a recorded series of cluster verdicts. */
 import { describe, expect, it } from 'vitest';
 import { splitIntoIncidents } from '../../../../src/history/incident/incident-times.ts';
-import { findIncidentAt, findLastIncident } from '../../../../src/history/recording/find-incidents.ts';
+import { findIncidentAt, findRecentIncidents } from '../../../../src/history/recording/find-incidents.ts';
 import type { Moment } from '../../../../src/history/recording/moment.ts';
 import type { Verdict } from '../../../../src/model/cluster.ts';
 import { createIdentifier } from '../../../helpers/identified.ts';
@@ -10,7 +10,7 @@ import { afterPolls, evaluateWorld, refuseConnections, worldWithNodes } from '..
 type VerdictChanges = readonly (readonly [minute: number, to: Verdict, cause?: string])[];
 
 /** A fake recording in which the verdict and the cause change at these minutes. */
-const recordingOf = (changes: VerdictChanges): Parameters<typeof findLastIncident>[0] => ({
+const recordingOf = (changes: VerdictChanges): Parameters<typeof findRecentIncidents>[0] => ({
   changesNewestFirst: async function* () {
     const identify = createIdentifier();
     yield* changes
@@ -83,7 +83,7 @@ describe('the start of the last incident', () => {
 
 describe('the last finished incident', () => {
   const startAndEndMinutesOf = async (...changes: VerdictChanges) => {
-    const incident = await findLastIncident(recordingOf(changes), 3_600_000);
+    const [incident] = await Array.fromAsync(findRecentIncidents(recordingOf(changes), 3_600_000));
     return incident && [incident.fromMs / 60_000, incident.toMs / 60_000];
   };
 
@@ -114,7 +114,7 @@ describe('the last finished incident', () => {
       sampledTimes.push(atMs);
       return recording.at(atMs);
     };
-    await findLastIncident({ ...recording, at }, 3_600_000);
+    await findRecentIncidents({ ...recording, at }, 3_600_000).next();
     expect(sampledTimes).toHaveLength(12);
     expect(sampledTimes.filter((atMs) => atMs > 40 * 60_000)).toHaveLength(1);
   });
