@@ -7,7 +7,7 @@ import * as z from 'zod';
 import { type KeyedField, keyedLayout, type Layout, layoutsOf } from '../../logs/access/layout.ts';
 import { parseFormat, plainField } from '../../logs/access/notations.ts';
 import { type OutcomeRule, outcomeRuleSchema } from '../../logs/access/outcome.ts';
-import type { LogSyntax, ServerConfiguration } from '../../model/server-configuration.ts';
+import type { LogConfiguration, LogSyntax } from '../../model/server-configuration.ts';
 
 /** A way to read a line, with the meaning of what it says. */
 export type LogFormat = {
@@ -103,7 +103,7 @@ export const runsApplications = (program: string): boolean =>
   new RegExp(`^(?:${knownLogs().applications})$`, 'u').test(program);
 
 /** The settings with which a server logs to the journal or to syslog, and their formats. */
-export const journalLogging = (configuration: ServerConfiguration | undefined) => {
+export const journalLogging = (configuration: LogConfiguration | undefined) => {
   const settings =
     configuration?.accessLogs.filter(({ destination }) => destination.kind === 'journal') ?? [];
   const formatStrings = [...new Set(settings.flatMap(({ format }) => format ?? []))];
