@@ -13,6 +13,7 @@ export const KEY_BYTES: Readonly<Record<string, string>> = {
   tab: '\t',
   backspace: '\u007f',
   'ctrl-c': '\u0003',
+  'ctrl-o': '\u000f',
   'ctrl-t': '\u0014',
   'ctrl-x': '\u0018',
   'ctrl-y': '\u0019',

@@ -7,6 +7,7 @@ import type { Cluster } from '../../model/cluster.ts';
 import { pick } from '../../model/collections.ts';
 import { drainCommandLines } from '../../model/drain.ts';
 import { passesChecks } from '../../model/health-conditions.ts';
+import { withoutLinks } from '../../model/manifest.ts';
 import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { type ActionCommon, type AuditRecord, recordHeader } from '../audit/records.ts';
@@ -45,7 +46,7 @@ const changedFilesOf = (cluster: Cluster, { verb, target, units }: Plan) => {
     if (instance === undefined || !passesChecks(instance) || failingIds.includes(instance.id)) return [];
     const { parts = [] } =
       cluster.facts.manifest.get(target.node)?.units.find((one) => one.unit === unit) ?? {};
-    const paths = parts.flatMap(({ path, role, isUnloaded }) =>
+    const paths = withoutLinks(parts).flatMap(({ path, role, isUnloaded }) =>
       isUnloaded && (verb === 'restart' || role === 'configuration') ? path : [],
     );
     return [[unit, paths.slice(0, MAX_RECORDED_PATHS)] as const];

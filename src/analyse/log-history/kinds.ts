@@ -8,6 +8,8 @@ import { addEvents, type Bin, countOf, SILENCE } from '../episodes.ts';
 /** An episode is a series of lines of one kind without a pause of this length, ms. */
 export const EPISODE_PAUSE_MS = 300_000;
 const MAX_EPISODES = 4;
+/** A shorter silence never replaces the quote of a kind, ms. */
+const MIN_QUOTE_MS = 30_000;
 /** A kind is routine if it has had more episodes than this. */
 const RARE_EPISODES = 2;
 
@@ -74,11 +76,17 @@ const noteOpening = (kind: Kind, line: LogLine): boolean => {
   return true;
 };
 
+/** Whether a line after this silence begins anew: the silence is long, or longer than all earlier lines took. */
+const isFreshStart = (kind: Kind, silentMs: number): boolean => {
+  const earlierSpanMs = lastMsOf(kind) - (kind.bins[0]?.fromMs ?? 0);
+  return silentMs > Math.min(SILENCE.maxMs, Math.max(MIN_QUOTE_MS, earlierSpanMs));
+};
+
 /** Counts a line, and returns whether it begins an episode. */
 export const countLine = (kind: Kind, line: LogLine): boolean => {
   const isOpening = noteOpening(kind, line);
   const silentMs = line.atMs - lastMsOf(kind);
-  if (silentMs > SILENCE.maxMs || (silentMs >= 0 && line.invocation !== kind.quote.invocation))
+  if (isFreshStart(kind, silentMs) || (silentMs >= 0 && line.invocation !== kind.quote.invocation))
     kind.quote = line;
   addEvents(kind.bins, line.atMs);
   return isOpening;

@@ -9,6 +9,7 @@ import { systemClock } from '../../lib/clock.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { isSshUp, membersOf, unitNameAt, unitOn } from '../../model/lookup.ts';
+import { withoutLinks } from '../../model/manifest.ts';
 import type { RemotePageLine, RemotePageRequest } from '../../model/remote-page.ts';
 import { allNodesPhrase, listNodes } from '../../model/text/name-lists.ts';
 import { redact } from '../../model/text/redact.ts';
@@ -119,7 +120,7 @@ const unreadableNotes = (trait: Trait, samples: readonly NodeSample[]): readonly
 /** For each file that some running instance has not read since its change: which nodes have loaded it, and which not. */
 const loadingLines = (samples: readonly NodeSample[]): readonly RemotePageLine[] => {
   const parts = samples.flatMap(({ node, manifest, isRunning }) =>
-    isRunning ? manifest.parts.map((part) => ({ ...part, node })) : [],
+    isRunning ? withoutLinks(manifest.parts).map((part) => ({ ...part, node })) : [],
   );
   const lines = [...Map.groupBy(parts, ({ path }) => path)].flatMap(([path, copies]) => {
     const nodesWith = (isUnloaded: true | undefined): string =>

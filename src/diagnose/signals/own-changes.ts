@@ -23,7 +23,7 @@ const SAME_CHANGE_MS = 3_600_000;
 /** An instance, and the action with which it has loaded a change. */
 export type Loader = { readonly instance: InstanceState; readonly change: AppliedChange };
 
-/** An instance that runs, but is down or fails requests since `sinceMs`. Only failing requests have a `lastMs`. */
+/** An instance that runs, but fails its checks or requests since `sinceMs`. Only failing requests have a `lastMs`. */
 type Victim = { readonly instance: InstanceState; readonly sinceMs: number; readonly lastMs?: number };
 
 export type BlamedChange = {
@@ -31,6 +31,15 @@ export type BlamedChange = {
   readonly loaders: readonly [Loader, ...Loader[]];
   readonly victims: readonly Victim[];
 };
+
+/** An instance that is only slow may be warming up. */
+const failsChecks = ({ verdict, checks }: InstanceState): boolean =>
+  verdict === 'down' ||
+  (verdict === 'degraded' &&
+    checks.some(
+      (check) =>
+        check.verdict === 'failing' || (check.verdict === 'degraded' && check.reason?.kind === 'response'),
+    ));
 
 /** A unit that is down has a cause of its own, which quotes its log and names its changed files. */
 const victimsOf = (cluster: ClusterHealth): readonly Victim[] => {
@@ -41,7 +50,7 @@ const victimsOf = (cluster: ClusterHealth): readonly Victim[] => {
     lastMs: Math.max(...group.map(({ lastMs }) => lastMs)),
   }));
   const failingChecks = [...cluster.instances.values()]
-    .filter(({ verdict, unit }) => verdict === 'down' && isRunning(unit))
+    .filter((instance) => failsChecks(instance) && isRunning(instance.unit))
     .map((instance) => ({ instance, sinceMs: unhealthySince(instance) }));
   return [...failingRequests, ...failingChecks];
 };

@@ -4,6 +4,7 @@ import { CANARY_STAGE } from '../../act/plan/canary.ts';
 import { actionCountText, rolloutName, rolloutText } from '../../act/plan/rollout-text.ts';
 import { offersKill } from '../../act/plan/stuck-stops.ts';
 import { targetName } from '../../model/actions/action-name.ts';
+import { isPatch } from '../../model/actions/custom-command.ts';
 import { singleActionOf } from '../../model/actions/rollouts.ts';
 import { parseResourceRef } from '../../model/resource-ref.ts';
 import type { Rollout } from '../../model/rollout.ts';
@@ -26,12 +27,13 @@ const progressText = (rollout: Rollout, nowMs: number): string => {
   return formatProgress(nowMs - startedAtMs, plan.expectedMs);
 };
 
-/** Says what a step waits for if it is a canary, is overdue, or its unit does not stop; otherwise empty. */
+/** Says what a step does if it is a patch, a canary or overdue, or if its unit does not stop; otherwise empty. */
 const overdueNote = (rollout: Rollout, nowMs: number): string => {
   if (rollout.state !== 'running' || singleActionOf(rollout) !== undefined) return '';
   const message = rollout.steps.find(
     ({ state, plan, action }) =>
       offersKill(action) ||
+      (state === 'running' && isPatch(plan.customCommand)) ||
       (state === 'running' &&
         action?.phase === 'watching' &&
         (action.stage === CANARY_STAGE || nowMs - action.startedAtMs > 2 * plan.expectedMs)),

@@ -138,7 +138,7 @@ export const propagationEntries = (
     case 'drain':
       return optionalEntry(
         'to undo',
-        'Type :undrain. A reload or restart of the balancer may also end the drain.',
+        'Use :undrain or "plasmatop undrain". A reload or restart of the balancer may also end the drain.',
       );
     case 'undrain':
       return [];

@@ -25,7 +25,10 @@ export const adHocEntries = (plan: RolloutPlan, detail: Detail): readonly Entry[
     ...optionalEntry('safe', onlyReads ? 'This command only reads.' : undefined, 'ok'),
     ...optionalEntry('nodes', plans.length > 1 ? `${nodes}, all at once${patchHint}` : nodes || undefined),
     ...leftOutEntries(plan),
-    ...optionalEntry('timing', 'It has no time limit, and continues if you quit. :cancel ends it.'),
+    ...optionalEntry(
+      'timing',
+      'It has no time limit, and continues if you quit. In the console, :cancel ends it.',
+    ),
     ...runEntries(plan, detail),
   ];
 };
