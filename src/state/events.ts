@@ -63,6 +63,7 @@ type LoadedField =
   | 'versions'
   | 'earlierEvents'
   | 'pastIncidents'
+  | 'isReadingPast'
   | 'otherClusters'
   | 'config'
   | 'liveStatus';

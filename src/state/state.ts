@@ -346,6 +346,8 @@ export type AppState = DisplayedData & {
   readonly earlierEvents?: readonly ClusterEvent[];
   /** The recorded incidents that have ended, since that day began, newest first. */
   readonly pastIncidents?: readonly EndedIncident[];
+  /** The graphs may still get samples from before the console's start. */
+  readonly isReadingPast?: boolean;
   /** The last incident before the console was opened, until the operator has looked at the past. */
   readonly earlierIncident: Pick<EndedIncident, 'fromMs' | 'toMs' | 'sentence'> | undefined;
   /** The note for the operator while a folder with the console's own files is full. */

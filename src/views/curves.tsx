@@ -68,7 +68,7 @@ const CHART_TITLES: Readonly<Record<string, string>> = {
   latency: 'health check',
 };
 
-/** "14:40": when the slot with this index began. */
+/** "14:40": the time at this position, which counts slots. */
 const slotTime = (state: AppState, index: number): string => {
   const { fromMs = 0, slotMs = 0 } = graphedSpan(state) ?? {};
   return formatClock(fromMs + index * slotMs, state.timeZone).slice(0, 'hh:mm'.length);
@@ -82,7 +82,7 @@ const chartTitle = (state: AppState, { name, text, values }: Chart, columns: num
   const sorted = values.filter((value) => value !== undefined).toSorted((a, b) => a - b);
   const peak = sorted.at(-1) ?? 0;
   const title = `${CHART_TITLES[name] ?? name}, peak ${text(peak)}`;
-  const timedTitle = `${title} at ${slotTime(state, values.indexOf(peak))}`;
+  const timedTitle = `${title} at ${slotTime(state, values.indexOf(peak) + 0.5)}`;
   const standsOut = peak > OUTSTANDING_FACTOR * (sorted[Math.floor((sorted.length - 1) / 2)] ?? 0);
   return standsOut && width(timedTitle) <= columns ? timedTitle : title;
 };
@@ -147,7 +147,8 @@ const captionText = (state: AppState, isOfAllNodes: boolean, key: string | undef
   const span = graphSpanOf(state);
   const next = SPANS[(SPANS.indexOf(span) + 1) % SPANS.length] ?? span;
   const hint = key === undefined ? '' : ` ${key} shows the last ${next.name}.`;
-  return `The ${spanText(state, span)}${isOfAllNodes ? ', on all nodes together' : ''}.${hint}`;
+  const scope = state.isReadingPast ? ' is still being read' : isOfAllNodes && ', on all nodes together';
+  return `The ${spanText(state, span)}${scope || ''}.${hint}`;
 };
 
 /**

@@ -11,6 +11,7 @@ import { formatAge } from '../../model/text/durations.ts';
 import { sentenceList } from '../../model/text/phrases.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { isDownForGood } from '../../model/unit-state.ts';
+import { blamedFaultText } from './attribution.ts';
 import {
   ABANDONED,
   type ActionEnd,
@@ -23,7 +24,7 @@ import {
 import { GOALS } from './goals.ts';
 import { type Moment, polling, settle, type Waiting, waiting } from './settle.ts';
 import { isNewRun, readableUnitIn, runState } from './unit-status.ts';
-import type { Verification } from './verifier.ts';
+import { type Verification, worsened } from './verifier.ts';
 
 export type TrackedAction = SentAction &
   Pick<Verification, 'signal' | 'onProgress'> & {
@@ -41,6 +42,8 @@ type NamedStatus = UnitStatus & { readonly name: UnitName };
 const NO_DATA_FACTOR = 4;
 /** A service that becomes healthy just before the timeout gets this many times `stableMs` to prove it. */
 const GRACE_FACTOR = 3;
+/** New workers may fail the checks for this long after a reload, ms. */
+const RELOAD_GRACE_MS = 8000;
 /** If the units of an action end differently, the first of their outcomes in this list is the action's. */
 const PRECEDENCE: readonly ActionOutcome[] = ['timeout', 'not-healthy', 'failed', 'unknown'];
 
@@ -166,6 +169,14 @@ const stableResult = ({ action, goal }: GoalWatch, streak: SuccessStreak, sample
   return 'outcome' in end ? { ...end, servesSinceMs } : end;
 };
 
+/** Ends the wait for a reload that the diagnosis blames for a fault. A restarted service may still be warming up. */
+const blamedReload = ({ action: { plan }, goal }: GoalWatch, sample: GoalSample): ActionEnd | undefined => {
+  const { cluster, sinceMs } = sample.observed;
+  const failures = sample.statuses.filter(isUnsuccessful);
+  const isBlamed = plan.verb === 'reload' && blamedFaultText(cluster, plan, sinceMs) !== undefined;
+  return isBlamed && failures.length > 0 ? worsened(plan, `it is ${statusText(goal, failures)}`) : undefined;
+};
+
 const lostResultText = ({ exitCode, why }: LostResult): string =>
   exitCode ? why : `connection lost (${why})`;
 
@@ -203,6 +214,9 @@ const lookAtGoal = (watch: GoalWatch, { sinceMs, waitedMs }: Moment): ActionEnd 
     // A new poll must confirm the success, and the next regular one may be far off.
     return hasLasted ? polling(action.options, [node], progress) : waiting(progress);
   }
+
+  const failure = waitedMs >= RELOAD_GRACE_MS ? blamedReload(watch, sample) : undefined;
+  if (failure !== undefined) return failure;
 
   // A service that still looks healthy after a lost command may be about to restart.
   const awaitsEvidence = !watch.hasCommandRun && goal.stableMs !== undefined;

@@ -3,7 +3,7 @@
  * that is read in the background, newest first. Samples come from the recording, and else from the access logs.
  */
 
-import { setImmediate } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { isOfCluster } from '../../act/audit/records.ts';
 import { readRecentAudit } from '../../act/audit-file/read.ts';
 import type { App } from '../../app/app.ts';
@@ -58,6 +58,21 @@ const readEarlierEvents = async (recording: Recording, untilMs: number): Promise
   return events;
 };
 
+const MAX_REST_MS = 1000;
+
+/**
+ * Returns a function to call between two pieces of work. It rests twice as long as the last piece has stalled this
+ * process, which would otherwise fall behind with its polls.
+ */
+const createRest = ({ monotonic, activeMs }: Clock): (() => Promise<void>) => {
+  const stalledMs = (): number => monotonic() - activeMs();
+  let beforeMs = stalledMs();
+  return async () => {
+    await sleep(Math.min(MAX_REST_MS, Math.max(0, 2 * (stalledMs() - beforeMs))));
+    beforeMs = stalledMs();
+  };
+};
+
 type HistoryApp = Pick<App, 'store' | 'config' | 'collect' | 'connections'>;
 
 /** Whether the recording has each minute of the hour before `untilMs`. */
@@ -83,6 +98,7 @@ export const loadRecentHistory = (
   const { startedAtMs } = store.getState().facts;
   const closing = new AbortController();
   const { signal } = closing;
+  const rest = createRest(clock);
   const open = (): Promise<Recording | undefined> =>
     openRecording([config().record.directory], { cache, nowMs: clock.now() }).catch(() => undefined);
   const addSamples = (samples: readonly TimedSample[]): void => {
@@ -105,7 +121,7 @@ export const loadRecentHistory = (
       }
       const recorded = pick(state, 'topology', 'facts', 'cluster', 'nowMs');
       samples.push({ ...period, figures: takeSample({ ...store.getState(), ...recorded }) });
-      await setImmediate();
+      await rest();
     }
     addSamples(samples);
   };
@@ -114,9 +130,11 @@ export const loadRecentHistory = (
   const loadIncidents = async (): Promise<readonly EndedIncident[]> => {
     const { pastIncidents: known = [] } = store.getState();
     const recording = await open();
+    if (recording === undefined) return [];
+    const at: Recording['at'] = (atMs) => recording.at(atMs).finally(rest);
     const found: EndedIncident[] = [];
     const sinceMs = known[0]?.toMs ?? startedAtMs - RECENT_MS;
-    for await (const incident of recording ? findRecentIncidents(recording, clock.now(), sinceMs) : []) {
+    for await (const incident of findRecentIncidents({ ...recording, at }, clock.now(), sinceMs)) {
       if (signal.aborted) break;
       found.push(incident);
       store.dispatch({ kind: 'loaded', data: { pastIncidents: [...found, ...known] } });
@@ -143,10 +161,23 @@ export const loadRecentHistory = (
     addSamples(await readRequestSamples(app, { withinMs: HOUR_MS, untilMs: startedAtMs }, signal));
   };
 
-  /** The readings of the recording run one after the other. One that fails leaves a gap, and is reported elsewhere. */
-  let queue: Promise<unknown> = Promise.resolve();
+  /** A gap in the graphs means nothing while a reading runs. One that fails leaves a gap, and is reported elsewhere. */
+  let runningCount = 0;
+  const countRunning = (change: number): void => {
+    runningCount += change;
+    if (!signal.aborted) store.dispatch({ kind: 'loaded', data: { isReadingPast: runningCount > 0 } });
+  };
+  const announce = async (reading: Promise<unknown>): Promise<void> => {
+    // The store is still notifying its subscribers.
+    await Promise.resolve();
+    countRunning(1);
+    await reading.catch(() => {});
+    countRunning(-1);
+  };
+  /** The readings of the recording run one after the other. */
+  let queue: Promise<void> = Promise.resolve();
   const enqueue = (load: () => Promise<unknown>): void => {
-    queue = queue.then(load).catch(() => {});
+    queue = announce(queue.then(load));
   };
   const pending = new Map<(state: AppState) => boolean, () => void>([
     [
@@ -163,7 +194,7 @@ export const loadRecentHistory = (
         state.mode.source === 'live' &&
         hasReadLogs(state) &&
         (state.inventory.nodes.length <= SMALL_CLUSTER_NODES || graphSpanOf(state) !== SPANS[0]),
-      () => void loadRequests(),
+      () => void announce(loadRequests()),
     ],
   ]);
   const startDueLoads = (state: AppState): void => {

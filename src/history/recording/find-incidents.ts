@@ -1,6 +1,5 @@
 /** Finds the incidents in a recording: all of them for the report, and the recent ones for the console. */
 
-import { setImmediate } from 'node:timers/promises';
 import { asSentence } from '../../diagnose/impact/user-impact.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { pick } from '../../model/collections.ts';
@@ -89,8 +88,6 @@ const describeIncident = async (
     const moment = await recording.at(period.toMs - 1);
     if (moment !== undefined)
       statuses.push({ ...statusOf(moment.cluster), ...period, cause: causeLineOf(moment.cluster) });
-    // The console must stay responsive meanwhile.
-    await setImmediate();
   }
   const worst = worstStatus(statuses);
   // A console that starts after the end finds a healthy cluster, without having seen it recover.

@@ -56,12 +56,16 @@ it('one confirmation patches and reboots the three nodes, while a customer order
   const bootIdsBefore = await bootIds();
   const screen = await operator.open(120, 50);
   await screen.until(/▸ etcd .*● ok, leader/u);
+  await screen.until(/▸ patroni\S* .*● ok, (?:leader|primary)/u);
   await untilConnected(screen);
   await screen.press(...paletteKeys('etcd'), '!', 'sudo touch /run/reboot-required', 'enter');
   await screen.until(/one node at a time/u);
   await screen.press('ctrl-o');
-  await screen.until(/Patch .*3 nodes/u);
-  await confirmByName(screen, /Type "(.+?)" to continue/u.exec(await screen.until(/Type "/u))?.[1] ?? '');
+  const confirmation = await screen.until(
+    (text) => /Patch .*HAProxy drains each node.*Type "/su.test(text) && !text.includes('not been checked'),
+  );
+  await confirmByName(screen, /Type "(.+?)" to continue/u.exec(confirmation)?.[1] ?? '');
+  await expect.poll(() => patchedNodes(operator)).toHaveLength(1);
 
   const rolloutEnd = () => operator.audit().find(({ phase }) => phase === 'rollout-end');
   const orders: { readonly step: number; readonly worked: boolean }[] = [];
