@@ -2,9 +2,10 @@
 
 import { lineScope, maintenanceScope } from '../diagnose/maintenance-scope.ts';
 import { isNodeEvent, lineTargetsOf } from '../history/node-events.ts';
-import type { Cluster } from '../model/cluster.ts';
-import { isSameSubject } from '../model/finding.ts';
-import type { MaintenanceRequest } from '../model/maintenance-schema.ts';
+import type { Cluster, ClusterEvent } from '../model/cluster.ts';
+import { instanceSubject, isSameSubject } from '../model/finding.ts';
+import { membersOf } from '../model/lookup.ts';
+import type { MaintenanceRequest, MaintenanceScope } from '../model/maintenance-schema.ts';
 import {
   activeMaintenance,
   DEFAULT_MAINTENANCE_MS,
@@ -18,6 +19,17 @@ import { selectedEvent, selectedSubject } from './rows.ts';
 import type { AppState, MaintenanceDialog } from './state.ts';
 import { targetsBelow } from './subjects.ts';
 
+/** Covers the kind of log line that the event is or quotes, wherever it may appear; empty for any other event. */
+const lineScopesOf = (cluster: Cluster, event: ClusterEvent): readonly MaintenanceScope[] => {
+  if (isNodeEvent(event))
+    return event.report.line
+      ? lineTargetsOf(cluster, event).map((one) => lineScope(one, [event.reason]))
+      : [];
+  const { quote, source = '' } = event.evidence ?? {};
+  if (quote === undefined) return [];
+  return membersOf(cluster, source).map((instance) => lineScope(instanceSubject(instance), [quote]));
+};
+
 /**
  * Returns the dialog that begins or ends maintenance on the selected row, or why the row has none. If some instances of
  * the row have faults, maintenance begins only on those. On a log line among the events, it mutes that kind of line.
@@ -27,9 +39,10 @@ export const maintenanceDialog = (state: AppState): MaintenanceDialog | string =
   const event = selectedEvent(state);
   const why = { text: '', given: false };
   if (event !== undefined) {
-    if (!isNodeEvent(event) || event.report.line === undefined) return 'select a log line to mute its kind';
-    const scopes = lineTargetsOf(cluster, event).map((target) => lineScope(target, [event.reason]));
-    return { kind: 'maintenance', scopes, ends: false, why };
+    const scopes = lineScopesOf(cluster, event);
+    return scopes.length === 0
+      ? 'select a log line to mute its kind'
+      : { kind: 'maintenance', scopes, ends: false, why };
   }
   const rowTargets = targetsBelow(state, parseResourceRef(selectedSubject(state)));
   if (rowTargets.length === 0) return 'choose a service or a node first';

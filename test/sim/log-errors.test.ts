@@ -246,3 +246,16 @@ it.each([
   );
   expect(outcomeRecord).toMatchObject({ outcome });
 });
+
+it('maintenance on a log line mutes its kind, but not the next error of the same service', async () => {
+  const simulation = await openSimulated();
+  const { screen, run } = simulation;
+  logEverySecond(simulation, 'flaredb', TOO_MANY_CLIENTS);
+  await screen.until('? FlareDB logs new errors on node02.');
+  await screen.press('4', '/', 'too many clients', 'enter', ...paletteKeys('maintenance'), 'enter');
+  await screen.until(HEALTHY);
+  expect((await run('status')).exitCode).toBe(0);
+
+  logEverySecond(simulation, 'flaredb', 'ERROR: could not write block 7: Input/output error');
+  await screen.until(/FlareDB logs new errors on node02.*could not write block/su);
+});

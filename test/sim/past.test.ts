@@ -103,3 +103,42 @@ it('gives each of several incidents in quick succession its own title and cause'
   await screen.press(':', 'how it began', 'enter');
   await screen.until(/flashdns@node02 changed first/u);
 });
+
+it('a new console has the recorded graphs and incidents, and enter shows the screen of an incident', async () => {
+  const { start, open, onNode, clock } = simulate();
+  const recorder = start('record');
+  await clock.advance(60_000);
+  await onNode('node02', 'sudo systemctl stop fiberlb');
+  await clock.advance(120_000);
+  await onNode('node02', 'sudo systemctl start fiberlb');
+  await clock.advance(120_000);
+  await recorder.stop();
+  await clock.advance(180_000);
+
+  const screen = await open();
+  await screen.until(HEALTHY);
+  await screen.press('t');
+  // The three minutes without a recording are a gap.
+  await screen.until(/⣿{10,}·{8,}.*The last \d+ min, on all nodes together/su);
+  await screen.press('t');
+  await screen.until('The last hour, on all');
+  await screen.press('4');
+  await screen.until(/03:01:0\d .* incident +2 min: FiberLB is down on node02/u);
+  await screen.press('/', 'incident', 'enter', 'enter');
+  await screen.until(/PAST 2026-03-02 03:0[123].*FiberLB is down on node02/su);
+});
+
+it('a report dates an incident from its fault, and does not take the repair for the last change before it', async () => {
+  const { start, run, onNode, clock } = simulate();
+  await clock.advance(120_000);
+  await onNode('node02', 'sudo systemctl stop fiberlb');
+  await clock.advance(600_000);
+  const recorder = start('record');
+  await clock.advance(90_000);
+  await onNode('node02', 'sudo systemctl start fiberlb');
+  await clock.advance(90_000);
+  await recorder.stop();
+  const { stdout } = await run('report');
+  expect(stdout).toMatch(/The incident lasted 11 min .*from 03:02:0\d to 03:13/u);
+  expect(stdout).not.toMatch(/Last change:.*start/u);
+});

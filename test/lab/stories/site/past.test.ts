@@ -1,6 +1,6 @@
 /** Tests that a console that is opened after a slowdown shows it, with a recording and without one. */
 
-import { expect, it } from 'vitest';
+import { it } from 'vitest';
 import { healthyPattern } from '../../../helpers/screen-text.ts';
 import { type OperatorHost, operatorWithoutConfig, sh } from '../../hosts.ts';
 
@@ -39,5 +39,5 @@ it('a console that is opened after a slowdown has it in its graphs, and the reco
   await screen.press('4', '/', 'incident', 'enter');
   await screen.until(/cluster +› incident +\S/u);
   await screen.press('enter');
-  expect(await screen.until(/:now/u)).not.toMatch(HEALTHY);
+  await screen.until(/PAST .*\n [◐✖] .*(?:slow|fail)/u);
 });
