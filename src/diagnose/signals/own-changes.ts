@@ -60,7 +60,9 @@ const victimsOf = (cluster: ClusterHealth): readonly Victim[] => {
  * the interval in which they were counted.
  */
 const beganRightAfter = ({ sinceMs, lastMs = Infinity }: Victim, { change, instance }: Loader): boolean => {
-  const backSinceMs = Math.max(change.beganMs, instance.verdict === 'ok' ? instance.sinceMs : 0);
+  // A console that has opened after the action has only then seen the instance pass its checks.
+  const okSinceMs = Math.min(instance.verdict === 'ok' ? instance.sinceMs : 0, change.endedMs ?? Infinity);
+  const backSinceMs = Math.max(change.beganMs, okSinceMs);
   return (
     sinceMs >= change.beganMs - INTERVAL_MS &&
     sinceMs <= (change.endedMs ?? Infinity) + RIGHT_AFTER_MS &&
