@@ -56,7 +56,7 @@ export const readAuditFacts = async (
     ...observationsOf('drainsUnderWay', draining, currentFacts?.drainsUnderWay),
     ...observationsOf(
       'appliedChanges',
-      appliedChangesIn(entries, config, nowMs),
+      appliedChangesIn(entries, config, nowMs, isRunning),
       currentFacts?.appliedChanges,
     ),
     ...observationsOf('ownReboots', ownRebootsIn(entries, config, isRunning), currentFacts?.ownReboots),

@@ -6,7 +6,7 @@ import { RATE_WINDOW_MS } from '../analyse/request-series.ts';
 import { isServerError } from '../logs/access/outcome.ts';
 import type { NodeName } from '../model/inventory.ts';
 import { serviceAt } from '../model/topology/shared-unit-names.ts';
-import type { ServiceName } from '../model/topology.ts';
+import type { ServiceName, UnitName } from '../model/topology.ts';
 import { shellOn } from '../observe/collect/shell.ts';
 import {
   type LogPast,
@@ -19,7 +19,7 @@ import { aggregateFigures } from '../state/figures.ts';
 import type { Figures, TimedSample } from '../state/state.ts';
 import type { App } from './app.ts';
 
-/** The logs of one instance. `aheadMs` is how far the clock of its node is ahead of ours. */
+/** The logs of one instance; none if its node has not listed them. `aheadMs` is how far the clock of its node is ahead of ours. */
 export type InstancePast = {
   readonly service: ServiceName;
   readonly logs: readonly LogPast[];
@@ -28,6 +28,7 @@ export type InstancePast = {
 
 /** The figures of one instance in the window that begins at `ourFromMs`; undefined if one of its logs is not known. */
 const figuresIn = ({ logs, aheadMs }: InstancePast, ourFromMs: number): Figures | undefined => {
+  if (logs.length === 0) return {};
   const fromMs = ourFromMs + aheadMs;
   const toMs = fromMs + RATE_WINDOW_MS;
   if (logs.some(({ sinceMs }) => sinceMs > fromMs)) return undefined;
@@ -87,11 +88,16 @@ const readNode = async (
     },
   });
   const connection = connections?.connection(node);
-  if (listing === undefined || connection === undefined) return [];
+  const serviceOf = (unit: UnitName) => serviceAt(store.getState(), node, unit)?.name;
+  if (listing === undefined || connection === undefined)
+    return (store.getState().facts.traffic.get(node) ?? []).flatMap(({ unit }) => {
+      const service = serviceOf(unit);
+      return service === undefined ? [] : { service, logs: [], aheadMs: 0 };
+    });
   const { aheadMs } = listing;
   const pasts = await readPastRequests(shellOn(lowPriority(connection), { signal }), listing, withinMs);
-  return [...Map.groupBy(pasts, ({ unit }) => serviceAt(store.getState(), node, unit)?.name)].flatMap(
-    ([service, logs]) => (service === undefined ? [] : { service, logs, aheadMs }),
+  return [...Map.groupBy(pasts, ({ unit }) => serviceOf(unit))].flatMap(([service, logs]) =>
+    service === undefined ? [] : { service, logs, aheadMs },
   );
 };
 

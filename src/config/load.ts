@@ -69,7 +69,10 @@ const unreadableFile = (options: LoadOptions, path: string, reason: string): Loa
   const [, ...namedPaths] = options.found === undefined ? requestedFiles(options.file, options) : [];
   if (namedPaths.length > 0 && reason === 'no such file') {
     const names = clusterNames(options);
-    const remedy = names.length > 0 ? suggestName(basename(path), names) : 'write one of these files';
+    const remedy =
+      names.length > 0
+        ? suggestName(basename(path), names)
+        : `write one of these files, or give a path such as ./${basename(path)}.yaml`;
     return refusal(
       `no configuration is called ${basename(path)}; looked for ${namedPaths.join(', ')}`,
       remedy,

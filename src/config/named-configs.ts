@@ -29,12 +29,12 @@ const requestedText = (flag: string | undefined, { env }: Environment): string |
 
 /**
  * The files that a flag or the environment may mean, in the order in which they are tried; empty if neither is set. For
- * a name, the current folder comes last, because a staging.yaml there often belongs to another program.
+ * a name, the current folder is not searched: a staging.yaml there may be untrusted, or belong to another program.
  */
 export const requestedFiles = (flag: string | undefined, environment: Environment): readonly string[] => {
   const text = requestedText(flag, environment);
   if (text === undefined) return [];
-  const folders = NAME.test(text) ? [...standardFolders(environment), environment.cwd] : [];
+  const folders = NAME.test(text) ? standardFolders(environment) : [];
   return [resolve(environment.cwd, text), ...folders.map((folder) => join(folder, `${text}${EXTENSION}`))];
 };
 
@@ -52,15 +52,20 @@ const entriesOf = (folder: string): readonly string[] => {
   }
 };
 
-/** The names of the configurations in the standard folders. The current folder is left out: it may be untrusted. */
-export const clusterNames = (environment: Environment): readonly string[] => {
-  const names = standardFolders(environment).flatMap((folder) =>
+/** The configurations in the standard folders, sorted by their names. The operator's own hides that of the host. */
+export const clusterFiles = (environment: Environment): ReadonlyMap<string, string> => {
+  const entries = standardFolders(environment).flatMap((folder) =>
     entriesOf(folder).flatMap((entry) => {
       const name = entry.slice(0, -EXTENSION.length);
       if (!entry.endsWith(EXTENSION) || !NAME.test(name)) return [];
-      const content = readSafeText(join(folder, entry), 'any');
-      return 'text' in content && CLUSTER_KEY.test(content.text) ? name : [];
+      const path = join(folder, entry);
+      const content = readSafeText(path, 'any');
+      return 'text' in content && CLUSTER_KEY.test(content.text) ? [[name, path] as const] : [];
     }),
   );
-  return [...new Set(names)].toSorted();
+  return new Map(entries.toReversed().toSorted(([one], [other]) => one.localeCompare(other)));
 };
+
+export const clusterNames = (environment: Environment): readonly string[] => [
+  ...clusterFiles(environment).keys(),
+];

@@ -22,7 +22,11 @@ export const maintenanceScope = (cluster: Cluster, target: ActionTarget): Mainte
   const unit = subjectUnit(cluster, target);
   if (unit?.invocation && hasFailed(unit)) return { target, runs: new Map([[unit.unit, unit.invocation]]) };
   const cause = target.kind === 'node' ? undefined : causeKind(cluster, target);
-  const errors = cause === LOG_ERRORS ? logErrorsOf(cluster) : [];
-  const texts = errors.flatMap((error) => (isSameSubject(errorSubject(error), target) ? error.text : []));
-  return texts.length > 0 ? lineScope(target, texts) : { target, ...(cause && { cause }) };
+  const allErrors = cause === LOG_ERRORS ? logErrorsOf(cluster) : [];
+  const errors = allErrors.filter((error) => isSameSubject(errorSubject(error), target));
+  // Muting a line does not cover the loss of the service's work.
+  if (errors.length === 0 || errors.some(({ lostLines }) => lostLines?.isLost))
+    return { target, ...(cause && { cause }) };
+  const texts = errors.map(({ text }) => text);
+  return lineScope(target, texts);
 };

@@ -23,6 +23,9 @@ const reopen = (fd: number): number | undefined => {
   return undefined;
 };
 
+/** The second descriptor of each terminal. One process may open several consoles in turn. */
+const reopenedFds = new Map<number, number | undefined>();
+
 /** Writes as much as the terminal takes now, and the rest later. */
 const writeAll = (fd: number, data: Buffer, done: (error?: Error) => void): void => {
   let writtenBytes = 0;
@@ -43,7 +46,10 @@ const writeAll = (fd: number, data: Buffer, done: (error?: Error) => void): void
  * it is, and so does a terminal that cannot be opened again. `flushed` resolves when that buffer is empty, or is lost.
  */
 export const writeWithoutBlocking = (stream: NodeJS.WriteStream & { readonly fd?: number }) => {
-  const fd = stream.fd !== undefined && isatty(stream.fd) ? reopen(stream.fd) : undefined;
+  const fd =
+    stream.fd !== undefined && isatty(stream.fd)
+      ? reopenedFds.getOrInsertComputed(stream.fd, reopen)
+      : undefined;
   if (fd === undefined) return { flushed: async (): Promise<void> => {} };
   stream._writev = undefined;
   stream._write = (chunk: Buffer | string, encoding, done) =>

@@ -6,7 +6,8 @@
 import { reportedVerdictWithoutMaintenance } from '../diagnose/summary/reported-verdict.ts';
 import { summarise } from '../diagnose/summary/summarise.ts';
 import type { Cluster } from '../model/cluster.ts';
-import { hasSubject, type Subject } from '../model/finding.ts';
+import { type Finding, hasSubject, nodeSubject, type Subject } from '../model/finding.ts';
+import { instanceId } from '../model/inventory.ts';
 import { oncePerCluster } from '../model/lookup.ts';
 import type { Maintenance } from '../model/maintenance-schema.ts';
 import { maintenanceEndText, maintenanceFor } from '../model/maintenance-windows.ts';
@@ -32,11 +33,17 @@ export const withoutAcknowledged = oncePerCluster((cluster: Cluster): Cluster =>
   };
 });
 
+/** Whether the cause is about the subject or its node, or explains its failure. */
+const concerns = (cause: Finding, subject: Subject): boolean =>
+  hasSubject(cause, subject) ||
+  (subject.kind === 'instance' &&
+    (hasSubject(cause, nodeSubject(subject.node)) ||
+      cause.explains.includes(instanceId(subject.service, subject.node))));
+
 /** The window that covers the faults of these subjects; undefined if there are none, or one of them is not covered. */
 const windowOfAll = (cluster: Cluster, subjects: readonly Subject[]): Maintenance | undefined => {
-  const isLoud = cluster.findings.some(
-    (finding) =>
-      !finding.inMaintenance && finding.role === 'cause' && subjects.some((one) => hasSubject(finding, one)),
+  const isLoud = cluster.causes.some(
+    (cause) => !cause.inMaintenance && subjects.some((subject) => concerns(cause, subject)),
   );
   const windows = subjects.map((subject) => maintenanceFor(cluster, subject));
   return isLoud || windows.includes(undefined) ? undefined : windows[0];

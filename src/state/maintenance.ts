@@ -30,6 +30,20 @@ const lineScopesOf = (cluster: Cluster, event: ClusterEvent): readonly Maintenan
   return membersOf(cluster, source).map((instance) => lineScope(instanceSubject(instance), [quote]));
 };
 
+/** Returns the dialog that mutes the event's kind of log line, or that ends this. */
+const lineDialog = (cluster: Cluster, event: ClusterEvent): MaintenanceDialog | string => {
+  const scopes = lineScopesOf(cluster, event);
+  if (scopes.length === 0) return 'select a log line to mute its kind';
+  const mutes = activeMaintenance(cluster).filter((window) =>
+    scopes.some(
+      ({ target, lineKinds: [kind = ''] = [] }) =>
+        isSameSubject(target, window.target) && window.lineKinds?.includes(kind),
+    ),
+  );
+  const ends = mutes.length > 0;
+  return { kind: 'maintenance', scopes: ends ? mutes : scopes, ends, why: { text: '', given: false } };
+};
+
 /**
  * Returns the dialog that begins or ends maintenance on the selected row, or why the row has none. If some instances of
  * the row have faults, maintenance begins only on those. On a log line among the events, it mutes that kind of line.
@@ -37,13 +51,7 @@ const lineScopesOf = (cluster: Cluster, event: ClusterEvent): readonly Maintenan
 export const maintenanceDialog = (state: AppState): MaintenanceDialog | string => {
   const { cluster } = state;
   const event = selectedEvent(state);
-  const why = { text: '', given: false };
-  if (event !== undefined) {
-    const scopes = lineScopesOf(cluster, event);
-    return scopes.length === 0
-      ? 'select a log line to mute its kind'
-      : { kind: 'maintenance', scopes, ends: false, why };
-  }
+  if (event !== undefined) return lineDialog(cluster, event);
   const rowTargets = targetsBelow(state, parseResourceRef(selectedSubject(state)));
   if (rowTargets.length === 0) return 'choose a service or a node first';
   const faultyTargets = [...cluster.causes, ...cluster.warnings]
@@ -57,7 +65,7 @@ export const maintenanceDialog = (state: AppState): MaintenanceDialog | string =
   const ends = activeEntries.length > 0 && faultyTargets.length === 0;
   const newTargets = faultyTargets.length > 0 ? faultyTargets : rowTargets;
   const scopes = ends ? activeEntries : newTargets.map((target) => maintenanceScope(cluster, target));
-  return { kind: 'maintenance', scopes, ends, why };
+  return { kind: 'maintenance', scopes, ends, why: { text: '', given: false } };
 };
 
 /** Parses the typed text as the reason, which may begin with a duration, as in "2h kernel". */

@@ -14,5 +14,12 @@ it('the header counts an acknowledged fault, its row has the reason and the end,
 
   await onNode('node03', 'sudo systemctl stop flashdns');
   const [header] = (await screen.until(/^ ◐ FlashDNS is down on node03: stopped\.$/mu)).split('1 tree');
-  expect(header).toMatch(/note +fiberlb.*new disk/u);
+  expect(header).toMatch(/1 acknowledged fault.*note +fiberlb.*new disk/su);
+});
+
+it('a row is not silent if maintenance does not cover the cause of its failure', async () => {
+  const { screen, run, onNode } = await openSimulated({ columns: 140 });
+  await run('maintenance', 'add', 'node02', '--reason', 'new disk');
+  for (const node of ['node01', 'node02', 'node03']) await onNode(node, 'sudo systemctl stop fiberlb');
+  expect(await screen.until(/^ ✖ FiberLB is down on all 3 nodes/mu)).toMatch(/▸ fiberlb .*✖ down/u);
 });

@@ -26,7 +26,9 @@ const openProduction = async () => {
 };
 
 it('the palette switches to another cluster and back, and no mark crosses over', async () => {
-  const { screen } = await openProduction();
+  const { screen, directory } = await openProduction();
+  // A file of the current folder is not trusted, whatever its name.
+  writeFileSync(join(directory, 'staging'), 'cluster: stranger\nnodes: [a]\n');
   expect(await screen.press(' ')).toMatch(/^ production .*marked/su);
   await screen.press(...paletteKeys('cluster staging'));
   await screen.until(/^ staging /u);

@@ -258,4 +258,8 @@ it('maintenance on a log line mutes its kind, but not the next error of the same
 
   logEverySecond(simulation, 'flaredb', 'ERROR: could not write block 7: Input/output error');
   await screen.until(/FlareDB logs new errors on node02.*could not write block/su);
+
+  await screen.press(...paletteKeys('maintenance'), 'enter');
+  await screen.until(/log +flaredb on node02.*too many clients/u);
+  expect((await run('maintenance', 'list')).stdout).toBe('');
 });

@@ -78,9 +78,10 @@ export const maintenanceIn = (
     if (end !== undefined && STARTING_VERBS.includes(verb)) endStopWindows(windows, entry);
     if (verb === 'stop' && invocations.size > 0) windows.set(stopKey(target), windowOf(entry, topology));
     // Each kind of log line has a window of its own.
-    if (verb === 'begin-maintenance')
-      windows.set([target, ...(entry.lineKinds ?? [])].join(' '), windowOf(entry, topology));
-    if (verb === 'end-maintenance') endWindows(windows, target);
+    const key = [target, ...(entry.lineKinds ?? [])].join(' ');
+    if (verb === 'begin-maintenance') windows.set(key, windowOf(entry, topology));
+    if (verb === 'end-maintenance' && entry.lineKinds) windows.delete(key);
+    else if (verb === 'end-maintenance') endWindows(windows, target);
   }
   return [...windows.values()];
 };

@@ -16,21 +16,25 @@ type Configured = { readonly inventory: Inventory; readonly commands?: readonly 
 export const isReboot = ({ customCommand }: AuditEntry, { commands = [] }: Configured): boolean =>
   [...commands, REBOOT].find(({ name }) => name === customCommand)?.reboots === true;
 
-/** A program that has rejected its new configuration keeps the old one. */
-const wasApplied = ({ verb, end }: AuditEntry): boolean =>
-  end?.outcome !== 'refused' && !(verb === 'reload' && end?.outcome === 'failed');
+/** After any other outcome, the command may not have been sent, or the program may have kept its old configuration. */
+const APPLIED_OUTCOMES: readonly string[] = ['succeeded', 'unverified', 'not-healthy'];
 
-/** Returns, for each unit, the last reload or restart before which it worked. `entries` are oldest first. */
+/**
+ * Returns, for each unit, the last reload or restart before which it worked. `entries` are oldest first. `isUnderWay`
+ * tells whether the console of an entry without an end still works on it.
+ */
 export const appliedChangesIn = (
   entries: readonly AuditEntry[],
   { inventory }: Configured,
   nowMs: number,
+  isUnderWay: (entry: AuditEntry) => boolean,
 ): ReadonlyMap<NodeName, readonly AppliedChange[]> => {
   const changes = new Map<string, AppliedChange & { readonly node: NodeName }>();
   for (const entry of entries) {
     const { verb, node, atMs, end, user, changedFiles } = entry;
-    const applies = (verb === 'reload' || verb === 'restart') && nowMs - atMs < KEPT_MS && wasApplied(entry);
-    if (!applies || !isAboutMachineOf(entry, inventory)) continue;
+    if ((verb !== 'reload' && verb !== 'restart') || nowMs - atMs >= KEPT_MS) continue;
+    const wasApplied = end === undefined ? isUnderWay(entry) : APPLIED_OUTCOMES.includes(end.outcome);
+    if (!wasApplied || !isAboutMachineOf(entry, inventory)) continue;
     for (const [unit, paths] of changedFiles ?? []) {
       const times = { beganMs: atMs, endedMs: end?.atMs };
       changes.set(`${unit} ${node}`, { node, unit, verb, by: personOf(user), paths: [...paths], ...times });
@@ -39,7 +43,7 @@ export const appliedChangesIn = (
   return Map.groupBy(changes.values(), ({ node }) => node);
 };
 
-/** `isUnderWay` tells whether the console of an entry without an end still works on it. */
+/** Returns the reboots that are under way. */
 export const ownRebootsIn = (
   entries: readonly AuditEntry[],
   config: Configured,

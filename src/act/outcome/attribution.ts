@@ -128,6 +128,8 @@ export const blamedFaultText = (cluster: Cluster, { changes }: Plan, beganMs: nu
       changed.some((instance) => hasSubject(one, instanceSubject(instance))),
   );
   if (cause === undefined) return undefined;
-  const [failing] = failingRequests(cluster);
+  const isVictim = ({ instance }: Failure): boolean =>
+    cause.explains.includes(instance.id) || hasSubject(cause, instanceSubject(instance));
+  const failing = failingRequests(cluster).find(({ failures }) => failures.some(isVictim));
   return failing ? failingRequestsText(failing, cluster) : `${cause.where} has failed since`;
 };

@@ -5,8 +5,12 @@
  */
 
 import type { Plan } from '../../model/action.ts';
+import { isPatch } from '../../model/actions/custom-command.ts';
 import { isGoodOutcome } from '../../model/actions/verbs.ts';
 import type { Drain } from '../../model/drain-schema.ts';
+import { passesChecks } from '../../model/health-conditions.ts';
+import type { InstanceId } from '../../model/inventory.ts';
+import { instancesOn } from '../../model/lookup.ts';
 import { sentenceList } from '../../model/text/phrases.ts';
 import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
 import { isRunning, unitIn } from '../../model/unit-state.ts';
@@ -27,10 +31,14 @@ import type { RunnerOptions } from './runner-options.ts';
 const RECHECK_MS = 5000;
 const NO_PEER = { problem: 'no other instance is known to work' };
 
-/** Resolves with whether new polls show the plan's services working, as they do after a refusal by sudo. */
+/**
+ * Resolves with whether new polls show the plan's services working, as they do after a refusal by sudo. The `excused`
+ * instances need not work.
+ */
 const worksAfterFailure = async (
   options: RunnerOptions,
   plan: Plan,
+  excused: readonly InstanceId[],
   signal: AbortSignal,
 ): Promise<boolean> => {
   const { node } = plan.target;
@@ -39,11 +47,13 @@ const worksAfterFailure = async (
     const snapshot = cluster.facts.units.get(node);
     const works =
       (snapshot?.atMs ?? 0) >= sinceMs &&
-      instancesWithUnits(cluster, node, [...plan.units, ...plan.propagatesTo]).every(
-        ({ service, unit }) =>
-          isRunning(unitIn(snapshot, unit?.unit ?? '')) &&
-          healthStatus(cluster, service, node, sinceMs).outcome === 'succeeded',
-      );
+      instancesWithUnits(cluster, node, [...plan.units, ...plan.propagatesTo])
+        .filter(({ id }) => !excused.includes(id))
+        .every(
+          ({ service, unit }) =>
+            isRunning(unitIn(snapshot, unit?.unit ?? '')) &&
+            healthStatus(cluster, service, node, sinceMs).outcome === 'succeeded',
+        );
     return works || (waitedMs < RECHECK_MS && polling(options, [node]));
   });
   return result === true;
@@ -66,6 +76,10 @@ export const createDrainer = (
   const context = { connections: options.connections, clock: options.clock, signal, onProgress };
   const drained = new Set(drains.filter(wasDrainedBefore));
   const restored = new Set<Drain>();
+  // A patch covers a whole node, and does not answer for a service there that was unwell before.
+  const excused = isPatch(plan.customCommand)
+    ? instancesOn(options.cluster(), plan.target.node).flatMap((one) => (passesChecks(one) ? [] : one.id))
+    : [];
   const notes: string[] = [];
   /** Clauses about the present state of the servers, which belong in the result itself. */
   const remarks: string[] = [];
@@ -114,11 +128,18 @@ export const createDrainer = (
     return undefined;
   };
 
+  /** Whether the services work although the action has not succeeded. */
+  const worksAfter = async (end: ActionEnd): Promise<boolean> => {
+    // The operator has cancelled the rest of the action, and not the return of its servers.
+    const recheckSignal = end.outcome === 'cancelled' ? new AbortController().signal : signal;
+    return isOver(end) && worksAfterFailure(options, plan, excused, recheckSignal);
+  };
+
   /** Puts the servers back if the action has left their services working. A server that stays out fails the action. */
   const restoreAll = async (end: ActionEnd): Promise<ActionEnd> => {
     if (drained.size === 0 || plan.verb === 'drain') return end;
     const hasSucceeded = isGoodOutcome(end.outcome);
-    if (!hasSucceeded && !(isOver(end) && (await worksAfterFailure(options, plan, signal)))) return end;
+    if (!hasSucceeded && !(await worksAfter(end))) return end;
     const problems: string[] = [];
     // A server that somebody else keeps out is no fault of a restart, but an undrain has then not done its work.
     const disabledServers = plan.verb === 'undrain' ? problems : remarks;

@@ -120,7 +120,7 @@ const sendFollowUp = async (request: PatchRequest, plan: Plan): Promise<string |
   const result = await sendCommands(options, plan, connection, { ...request, onCommand: () => {} });
   if ('outcome' in result) return result.message;
   if (result.daemonReloadError !== undefined) return `daemon-reload failed with ${result.daemonReloadError}`;
-  return result.lost === undefined || plan.customCommand ? result : result.lost.why;
+  return result.lost?.exitCode && !plan.customCommand ? result.lost.why : result;
 };
 
 const followUpName = ({ customCommand, target }: Plan): string =>
@@ -159,6 +159,12 @@ export const sendPatch = async (request: PatchRequest, line: string): Promise<Ac
       return { outcome, message: `exit 0, but ${followUpName(followUp)} did not succeed: ${result}` };
     }
     lost = result.lost;
+    // A reboot is expected to close the connection, but a restart may still be queued.
+    if (lost !== undefined && !followUp.customCommand)
+      return {
+        outcome: 'unknown',
+        message: `exit 0, but the result of ${followUpName(followUp)} is not known: ${lost.why}`,
+      };
   }
   if (rebootReason !== undefined) return { reboots: true, lost, clauses: [`the reason: ${rebootReason}`] };
   const names = sentenceList(plans.map(({ target }) => targetShortName(target)));

@@ -113,6 +113,8 @@ const runAsStream = async (
 /** The longest head start is enough for the checks of a lost node to time out twice. */
 const HEAD_START = { perNodeMs: 80, maxMs: 4500 };
 
+const TERMINAL_END_EVENTS = ['end', 'close', 'error'] as const;
+
 /** How long the logins to a large cluster wait for the first direct checks, which they would slow down, ms. */
 const headStartMs = ({ facts }: AppState): number => {
   const { size: nodeCount } = new Set(
@@ -260,7 +262,7 @@ const runOnTerminal = async (
     isTerminalGone = true;
     close();
   };
-  for (const event of ['end', 'close', 'error'] as const) stdin.on(event, onTerminalGone);
+  for (const event of TERMINAL_END_EVENTS) stdin.on(event, onTerminalGone);
 
   const stopShowingUnreadable = showUnreadableData(app.store, context.unreadable);
   const journals = createJournals(app);
@@ -277,8 +279,11 @@ const runOnTerminal = async (
     },
     'switch-cluster': ({ name }) => {
       const problem = context.otherClusters?.choose(name);
-      if (problem === undefined) close();
-      else screenStore.dispatch({ kind: 'notice', text: problem, tone: 'bad' });
+      if (problem !== undefined) return screenStore.dispatch({ kind: 'notice', text: problem, tone: 'bad' });
+      // These listeners would keep this console in memory while the next one runs.
+      stopped.removeEventListener('abort', close);
+      for (const event of TERMINAL_END_EVENTS) stdin.off(event, onTerminalGone);
+      close();
     },
     suspend: foregroundEffects.suspend,
     page: foregroundEffects.page,

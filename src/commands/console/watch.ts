@@ -1,6 +1,6 @@
 /** `plasmatop [watch]`: the console on the configured cluster, and on those to which the operator switches. */
 
-import { clusterNames, requestedFile } from '../../config/named-configs.ts';
+import { clusterFiles } from '../../config/named-configs.ts';
 import { formatProblems } from '../../model/config-problem.ts';
 import { type CommandContext, defineCommand, wrongConfig } from '../command.ts';
 import { consoleFlags, nodeArguments, nodes } from '../command-line/flags.ts';
@@ -28,8 +28,8 @@ const watch = async (context: CommandContext): Promise<number> => {
   );
 };
 
-/** Returns the context for the cluster of this name. The flags that describe another cluster must not apply to it. */
-const contextFor = (name: string, context: CommandContext): CommandContext => {
+/** Returns the context for the cluster in this file. The flags that describe another cluster must not apply to it. */
+const contextFor = (file: string, context: CommandContext): CommandContext => {
   const {
     nodes: _nodes,
     inventory: _inventory,
@@ -37,19 +37,16 @@ const contextFor = (name: string, context: CommandContext): CommandContext => {
     insecure: _insecure,
     ...flags
   } = context.flags;
-  return { ...context, flags: { ...flags, config: name } };
+  return { ...context, flags: { ...flags, config: file } };
 };
 
 /** Returns the name by which the palette leads back to the first cluster, unless that is one of the named ones. */
-const nameOfFirst = (
-  first: CommandContext,
-  named: ReadonlyMap<string, CommandContext>,
-): string | undefined => {
+const nameOfFirst = (first: CommandContext, named: ReadonlyMap<string, string>): string | undefined => {
   const loaded = tryConfig(first);
   if (!loaded.ok) return undefined;
   const { file, inventory } = loaded.config;
   const isWhole = (first.flags.nodes ?? first.flags.inventory ?? first.flags.topology) === undefined;
-  const name = [...named.keys()].find((one) => isWhole && requestedFile(one, first) === file);
+  const [name] = [...named].find(([, path]) => isWhole && path === file) ?? [];
   return name ?? (named.has(inventory.cluster) ? `${inventory.cluster} (as started)` : inventory.cluster);
 };
 
@@ -58,8 +55,9 @@ const nameOfFirst = (
  * mark, dialog, password or action can reach the next.
  */
 const watchFrom = async (first: CommandContext): Promise<number> => {
-  const contexts = new Map(clusterNames(first).map((name) => [name, contextFor(name, first)]));
-  let current = contexts.size > 0 ? nameOfFirst(first, contexts) : undefined;
+  const files = clusterFiles(first);
+  const contexts = new Map([...files].map(([name, file]) => [name, contextFor(file, first)]));
+  let current = files.size > 0 ? nameOfFirst(first, files) : undefined;
   if (current === undefined) return watch(first);
   contexts.set(current, first);
   for (;;) {

@@ -137,6 +137,12 @@ const isReportedElsewhere = ({ instance, text }: NodeError, cluster: ClusterHeal
   return ACCESS_STATUS.test(text) && (hasTraffic || failingRequests(cluster).length > 0);
 };
 
+/** A line that was muted as harmless counts again once the service's work has stopped with it. */
+const isMuted = (error: NodeError, cluster: ClusterHealth): boolean =>
+  (error.lostLines?.isLost
+    ? maintenanceFor(cluster, errorSubject(error), LOG_ERRORS)
+    : mutingWindow(cluster, errorSubject(error), error.text)) !== undefined;
+
 /**
  * Returns the repeating errors that no maintenance covers, the most likely cause first. Those that cost no work come
  * last, after those outside the services. The others are sorted by `vaguenessOf`, then by when they began, then by dependency level (dependencies first),
@@ -153,7 +159,7 @@ export const logErrorsOf = oncePerCluster((cluster): readonly NodeError[] => {
         ? !mayBeCausedByOurCheck(error, service)
         : isOfStrayFile(error) || otherAccountUnits(cluster.topology, node).includes(error.unit);
       if (isReportedElsewhere(nodeError, cluster) || isNoise(nodeError, cluster)) return [];
-      return isRelevant && !mutingWindow(cluster, errorSubject(nodeError), error.text) ? nodeError : [];
+      return isRelevant && !isMuted(nodeError, cluster) ? nodeError : [];
     }),
   );
   const firstMs = Math.min(

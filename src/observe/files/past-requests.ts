@@ -11,11 +11,15 @@ import type { NodeShell } from '../collect/shell.ts';
 import type { FoundLogs } from './finder.ts';
 import { isCompressed, type LogFile, readContents, requestRange } from './follow.ts';
 import type { LogFormat } from './log-formats.ts';
-import type { LoggedRequests, Range } from './read-ranges.ts';
+import type { LoggedRequests, Range, RangeContent } from './read-ranges.ts';
 
 /** A log whose requests are counted. It is the unit's journal, or else has `files`: its generations, newest first. */
 export type RequestLog = { readonly unit: UnitName } & (
-  | { readonly files: readonly LogFile[] }
+  | {
+      readonly files: readonly LogFile[];
+      /** The last write to a generation that is compressed or unreadable, ms. */
+      readonly missingUntilMs?: number;
+    }
   | { readonly formats: readonly LogFormat[] }
 );
 
@@ -45,9 +49,12 @@ export const requestLogsOf = (
   nowMs,
   logs: [...counted].map(({ unit, file, formats = [] }): RequestLog => {
     if (file === undefined) return { unit, formats };
-    const isGeneration = ({ path, isReadable }: LogFile): boolean =>
-      isReadable && !isCompressed(path) && unrotatedPath(path) === unrotatedPath(file.path);
-    return { unit, files: files.filter(isGeneration).toSorted((a, b) => b.writtenMs - a.writtenMs) };
+    const generations = files
+      .filter(({ path }) => unrotatedPath(path) === unrotatedPath(file.path))
+      .toSorted((a, b) => b.writtenMs - a.writtenMs);
+    const canRead = ({ path, isReadable }: LogFile): boolean => isReadable && !isCompressed(path);
+    const missingUntilMs = generations.find((one) => !canRead(one))?.writtenMs ?? 0;
+    return { unit, files: generations.filter(canRead), missingUntilMs };
   }),
 });
 
@@ -55,6 +62,8 @@ const PIECE_BYTES = 64 * 1024;
 const PIECES_PER_COMMAND = 10;
 /** All logs of a node together get this many pieces, which are 24 MiB. */
 const PIECES_PER_NODE = 384;
+/** A piece may stand for at most this long, ms. */
+const MAX_PERIOD_MS = 4 * RATE_WINDOW_MS;
 const JOURNAL_PERIOD_MS = 60_000;
 const JOURNAL_BYTES = 2 * PIECE_BYTES;
 /** A journal's period that has this many bytes has probably reached its limit. */
@@ -87,42 +96,52 @@ const piecesBefore = (file: LogFile, end: number, stride: number, count: number)
     return { ...requestRange(file, from, Math.min(PIECE_BYTES, until - from)), standsFor: until - from };
   });
 
+/** How far a file has been read backwards: the offset, and the time of the earliest line. */
+type Position = { readonly end: number; readonly reachedMs: number };
+type Piece = { readonly range: ReturnType<typeof piecesBefore>[number]; readonly content: RangeContent };
+
+/**
+ * Turns the pieces before `start` into periods. It stops at a piece that would stand for too long a time, as the first
+ * one before a flood of requests does, and then returns that time as `overshotMs`.
+ */
+const periodsOfPieces = (pieces: readonly Piece[], start: Position) => {
+  const periods: RequestPeriod[] = [];
+  let position = start;
+  for (const { range, content } of pieces) {
+    const requests = datedIn(content.requests);
+    const toMs = position.reachedMs;
+    const fromMs = Math.min(toMs, firstMsOf(requests));
+    if (range.standsFor === range.bytes) periods.push(...exactPeriods(requests));
+    else if (toMs - fromMs > MAX_PERIOD_MS) return { periods, position, overshotMs: toMs - fromMs };
+    else periods.push({ fromMs, toMs, requests: weighted(requests, range.standsFor / range.bytes) });
+    position = { end: range.from, reachedMs: fromMs };
+  }
+  return { periods, position };
+};
+
 /** Reads one file backwards from `untilMs`. `reachedMs` is the time of the earliest line that was read. */
 const readFilePast = async (reading: Reading, file: LogFile, untilMs: number) => {
   const periods: RequestPeriod[] = [];
-  let end = file.bytes;
-  let reachedMs = untilMs;
+  let position: Position = { end: file.bytes, reachedMs: untilMs };
   let stride = PIECE_BYTES;
-  // The first piece shows how fast the file grows.
-  for (
-    let count = 1;
-    end > 0 && reachedMs > reading.sinceMs && reading.pieces > 0;
-    count = PIECES_PER_COMMAND
-  ) {
-    const ranges = piecesBefore(file, end, stride, count);
-    const before = { end, reachedMs };
+  // A single piece shows how fast the file grows.
+  let count = 1;
+  while (position.end > 0 && position.reachedMs > reading.sinceMs && reading.pieces > 0) {
+    const ranges = piecesBefore(file, position.end, stride, count);
     reading.pieces -= ranges.length;
-    const results = await readContents(reading.shell, ranges);
-    if (results?.length !== ranges.length) break;
-    for (const { range, content } of results) {
-      const requests = datedIn(content.requests);
-      const fromMs = Math.min(reachedMs, firstMsOf(requests));
-      if (range.standsFor === range.bytes) periods.push(...exactPeriods(requests));
-      else
-        periods.push({
-          fromMs,
-          toMs: reachedMs,
-          requests: weighted(requests, range.standsFor / range.bytes),
-        });
-      end = range.from;
-      reachedMs = fromMs;
-    }
-    const bytesPerMs = (before.end - end) / Math.max(INTERVAL_MS, before.reachedMs - reachedMs);
+    const pieces = await readContents(reading.shell, ranges);
+    if (pieces?.length !== ranges.length) break;
+    const { overshotMs, ...next } = periodsOfPieces(pieces, position);
+    const coveredMs = Math.max(INTERVAL_MS, position.reachedMs - next.position.reachedMs);
+    const bytesPerMs = overshotMs ? stride / overshotMs : (position.end - next.position.end) / coveredMs;
     // Pieces without a dated request say nothing about the growth.
-    if (results.some(({ content }) => datedIn(content.requests).length > 0))
+    if (pieces.some(({ content }) => datedIn(content.requests).length > 0))
       stride = Math.max(PIECE_BYTES, Math.round(bytesPerMs * RATE_WINDOW_MS));
+    count = overshotMs ? 1 : Math.min(PIECES_PER_COMMAND, 4 * count);
+    periods.push(...next.periods);
+    position = next.position;
   }
-  return { periods, reachedMs, isWhole: end === 0 };
+  return { periods, reachedMs: position.reachedMs, isWhole: position.end === 0 };
 };
 
 const readFilesPast = async (reading: Reading, files: readonly LogFile[], nowMs: number) => {
@@ -177,19 +196,28 @@ const readJournalPast = async (
   return { periods, sinceMs: reachedMs };
 };
 
+/** The size of a journal is not known, and counts as large. */
+const bytesOf = (log: RequestLog): number =>
+  'files' in log ? (log.files[0]?.bytes ?? 0) : Number.MAX_SAFE_INTEGER;
+
 /** Reads the logs one after the other, back to `withinMs` before their listing. Never rejects. */
 export const readPastRequests = async (
   shell: NodeShell,
   { logs, nowMs }: RequestLogs,
   withinMs: number,
 ): Promise<readonly LogPast[]> => {
-  const reading: Reading = { shell, sinceMs: nowMs - withinMs, pieces: PIECES_PER_NODE };
   const pasts: LogPast[] = [];
-  for (const log of logs) {
+  let piecesLeft = PIECES_PER_NODE;
+  // What the small logs leave of their share goes to the large ones.
+  for (const log of logs.toSorted((one, other) => bytesOf(one) - bytesOf(other))) {
+    const pieces = Math.ceil(piecesLeft / (logs.length - pasts.length));
+    const sinceMs = Math.max(nowMs - withinMs, ('files' in log && log.missingUntilMs) || 0);
+    const reading: Reading = { shell, sinceMs, pieces };
     const past = await ('files' in log
       ? readFilesPast(reading, log.files, nowMs)
       : readJournalPast(reading, log.unit, log.formats, nowMs));
     pasts.push({ unit: log.unit, ...past });
+    piecesLeft -= pieces - reading.pieces;
   }
   return pasts;
 };

@@ -11,9 +11,10 @@ import { formatAge, formatClock, formatDateTime, formatLatency } from '../../mod
 import { plural } from '../../model/text/phrases.ts';
 import { formatRate, formatShare } from '../../model/text/quantities.ts';
 import { fastestPollIntervalMs } from '../../model/topology/check-schedule.ts';
+import { acknowledgedCount } from '../../state/acknowledged.ts';
 import { displayedCluster } from '../../state/derived.ts';
 import { aggregateFigures, instanceFiguresOf, NOTABLE_ERROR_SHARE } from '../../state/figures.ts';
-import { headerState } from '../../state/progress-banner.ts';
+import { hasQuietHeader, headerState } from '../../state/progress-banner.ts';
 import { type AppState, displayedData, type Figures, isOneHost } from '../../state/state.ts';
 import { clip, width } from '../text.ts';
 
@@ -89,7 +90,10 @@ export const headerTitleOf = (state: AppState, columns: number, showsHostNote: b
   if (hasOnlyName || columnsOf(name) <= freeColumns)
     texts.push([clip(name, freeColumns - TITLE_GAP), 'strong']);
   if (sizeText !== name && columnsOf(name, sizeText) <= freeColumns) texts.push([sizeText, 'plain']);
-  return { bannerColumns, texts: [...texts, ...flags] };
+  // A quiet header has this count beside its sentence. It comes last, and so is the first to be hidden.
+  const count = hasQuietHeader(state) ? 0 : acknowledgedCount(displayedData(state).cluster);
+  const acknowledged: readonly TonedText[] = count > 0 ? [[plural(count, 'acknowledged fault'), 'flag']] : [];
+  return { bannerColumns, texts: [...texts, ...flags, ...acknowledged] };
 };
 
 /** The figures of the service that users call, as its row in the tree has them. */

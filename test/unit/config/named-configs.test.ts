@@ -21,13 +21,17 @@ const homeWith = (files: Readonly<Record<string, string>>): Environment => {
 
 it.each([
   ['the own folder before the current one', [`${OWN}/staging.yaml`, 'work/staging.yaml']],
-  ['the current folder', ['work/staging.yaml']],
   ['a file with exactly that name first', ['work/staging', `${OWN}/staging.yaml`]],
 ])('a name means %s', (_, names) => {
   const environment = homeWith(Object.fromEntries(names.map((name) => [name, 'nodes: [a]'])));
   const expected = join(environment.home, names[0] ?? '');
   expect(requestedFile('staging', environment)).toBe(expected);
   expect(requestedFile(undefined, { ...environment, env: { PLASMATOP_CONFIG: 'staging' } })).toBe(expected);
+});
+
+it('a name never means a file of the current folder that nobody has named', () => {
+  const environment = homeWith({ 'work/staging.yaml': 'nodes: [a]' });
+  expect(requestedFile('staging', environment)).not.toBe(join(environment.cwd, 'staging.yaml'));
 });
 
 it('a path is never looked up in the standard folders', () => {

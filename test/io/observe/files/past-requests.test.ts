@@ -1,7 +1,7 @@
 /** Reads the last hour of real access logs with the machine's shell, and turns it into samples for the graphs. */
 
 import { execFileSync } from 'node:child_process';
-import { statSync } from 'node:fs';
+import { appendFileSync, statSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { requestSamples } from '../../../../src/app/past-requests.ts';
 import { remoteCommand } from '../../../../src/model/text/shell-quote.ts';
@@ -74,6 +74,16 @@ it.each([
   expect(Math.min(...slowTimes)).toBeGreaterThanOrEqual(SLOW.fromS - 60);
   expect(Math.max(...slowTimes)).toBeLessThan(SLOW.toS + 60);
   for (const { requests = 0 } of samples.slice(1, 118)) expect(requests / perSecond).toBeCloseTo(1, 0);
+});
+
+it('finds a slowdown before a flood of requests', async () => {
+  const file = logFile(NOW_S - HOUR_S - 300, NOW_S - 60, 2);
+  for (let second = NOW_S - 60; second < NOW_S; second += 1)
+    appendFileSync(file.path, lineAt(second).repeat(500));
+  const samples = await samplesOf([{ ...file, bytes: statSync(file.path).size, writtenMs: NOW_S * 1000 }]);
+  const slowTimes = samples.filter(({ p95 = 0 }) => p95 > 3000).map(({ fromS }) => fromS);
+  expect(slowTimes).toContain(SLOW.fromS + 30);
+  expect(slowTimes.length).toBeLessThanOrEqual(6);
 });
 
 it('the time before the first line of a log has no samples', async () => {

@@ -151,11 +151,12 @@ it('the Ansible play of docs/scripts.md updates and reboots one web server after
   };
   for (const [name, text] of Object.entries(files)) writeFileSync(join(directory, name), text);
   chmodSync(join(directory, 'plasmatop'), 0o700);
-  const operator = operatorWithoutConfig(['-i', join(directory, 'hosts')], directory);
+  const home = temporaryDirectory();
+  const operator = operatorWithoutConfig(['-i', join(directory, 'hosts')], home);
   await waitForStatusHeadline(operator, HEALTHY);
   const bootIdsBefore = await bootIds();
 
-  const env = ['HOME', 'XDG_CONFIG_HOME', 'XDG_STATE_HOME'].map((name) => `${name}=${directory}`);
+  const env = ['HOME', 'XDG_CONFIG_HOME', 'XDG_STATE_HOME'].map((name) => `${name}=${home}`);
   const ansible = ['ansible-playbook', '-i', join(directory, 'hosts'), join(directory, 'play.yaml')];
   await lab('jump', 'env', ...env, 'LC_ALL=C.UTF-8', `PATH=${directory}:${process.env.PATH}`, ...ansible);
 
