@@ -51,10 +51,10 @@ import { createReadingsWait, type NodeReading } from './await-readings.ts';
 import { comparisonReadings } from './comparison-readings.ts';
 import { knownCertificatesOf } from './known-certificates.ts';
 import { shouldCheckRights } from './polling.ts';
+import { readVersionsNow } from './read-versions-now.ts';
 import { createRecentActions } from './recent-actions.ts';
 import { replanWhileConfirming } from './replan.ts';
 import { retryAudit } from './retry-audit.ts';
-import { readVersionsNow } from './versions.ts';
 import { createWatch } from './watch.ts';
 import { writeMaintenance } from './write-maintenance.ts';
 

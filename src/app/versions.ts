@@ -9,11 +9,9 @@ import type { NodeUnits } from '../model/observation.ts';
 import { sortByScores } from '../model/sort-by-scores.ts';
 import { SMALL_CLUSTER_NODES } from '../model/topology/check-schedule.ts';
 import { hasProcesses } from '../model/unit-state.ts';
-import type { NodeVersions } from '../model/versions.ts';
 import { shellOn } from '../observe/collect/shell.ts';
 import { readVersions } from '../observe/software/versions.ts';
 import { lowPriority } from '../observe/ssh/low-priority.ts';
-import type { SshConnection } from '../observe/ssh/types.ts';
 import type { RootAccess } from '../observe/sudo/as-root.ts';
 import type { AppState } from '../state/state.ts';
 import { topFrame } from '../state/state.ts';
@@ -46,15 +44,6 @@ const intervalMs = (state: AppState, snapshot: NodeUnits, lastReading: Reading):
   if (!areVersionsDisplayed(state)) return IDLE_EVERY_MS;
   return Math.max(WHILE_DISPLAYED.everyMs, WHILE_DISPLAYED.perNodeMs * state.inventory.nodes.length);
 };
-
-/** Reads a node at once, and without relying on an earlier reading. Resolves with undefined if it does not answer. */
-export const readVersionsNow = async (
-  connection: SshConnection | undefined,
-  snapshot: NodeUnits | undefined,
-  clock: Clock,
-  access: RootAccess | undefined,
-): Promise<NodeVersions | undefined> =>
-  connection && snapshot && readVersions(shellOn(connection), snapshot, clock, { access });
 
 /** sudo is asked only where plasmatop checks the account's rights anyway, and has found some. */
 const unattendedRootAccess = (app: App, { facts }: AppState, node: NodeName): RootAccess | undefined => {

@@ -37,8 +37,6 @@ const raidArraySchema = z.object({
 /** A software RAID array of the kernel, a ZFS pool or a btrfs file system. */
 export type RaidArray = Shape<typeof raidArraySchema>;
 
-export const isArrayUsable = ({ state }: RaidArray): boolean => state === 'active' || state === 'degraded';
-
 export const hostSchema = z.object({
   atMs: number,
   fileSystems: z.array(fileSystemSchema),

@@ -1,6 +1,5 @@
 /** A manifest lists the files and packages of a node's units. Only hashes are kept, never the content of a file. */
 import * as z from 'zod';
-import { groupsOf } from './collections.ts';
 import type { Shape } from './schema.ts';
 
 const partSchema = z.object({
@@ -18,12 +17,6 @@ const partSchema = z.object({
   isUntried: z.literal(true).optional(),
 });
 export type ManifestPart = Shape<typeof partSchema>;
-
-/** Keeps one of the parts that have the same name and content, such as a site of nginx and the link that enables it. */
-export const withoutLinks = <Part extends ManifestPart>(parts: readonly Part[]): readonly Part[] =>
-  groupsOf(parts, ({ path, hash }) => `${path.slice(path.lastIndexOf('/'))} ${hash ?? path}`).map(
-    ([first]) => first,
-  );
 
 const unitManifestSchema = z.object({
   unit: z.string(),

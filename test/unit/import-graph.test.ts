@@ -39,6 +39,7 @@ const DIAGNOSE = [
   'follow-ups',
   'steps',
   'signals',
+  'maintenance-scope.ts',
   'detectors',
   'link',
   'rank.ts',

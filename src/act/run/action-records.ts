@@ -7,7 +7,7 @@ import type { Cluster } from '../../model/cluster.ts';
 import { pick } from '../../model/collections.ts';
 import { drainCommandLines } from '../../model/drain.ts';
 import { passesChecks } from '../../model/health-conditions.ts';
-import { withoutLinks } from '../../model/manifest.ts';
+import { withoutLinks } from '../../model/linked-files.ts';
 import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { type ActionCommon, type AuditRecord, recordHeader } from '../audit/records.ts';

@@ -153,12 +153,12 @@ export const sendPatch = async (request: PatchRequest, line: string): Promise<Ac
 
   let lost: LostResult | undefined;
   for (const followUp of plans) {
-    const result = await sendFollowUp(request, followUp);
-    if (typeof result === 'string') {
+    const sent = await sendFollowUp(request, followUp);
+    if (typeof sent === 'string') {
       const outcome = request.signal.aborted ? 'cancelled' : 'failed';
-      return { outcome, message: `exit 0, but ${followUpName(followUp)} did not succeed: ${result}` };
+      return { outcome, message: `exit 0, but ${followUpName(followUp)} did not succeed: ${sent}` };
     }
-    lost = result.lost;
+    lost = sent.lost;
     // A reboot is expected to close the connection, but a restart may still be queued.
     if (lost !== undefined && !followUp.customCommand)
       return {

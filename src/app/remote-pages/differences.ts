@@ -8,8 +8,8 @@ import { ABSENT, type Trait, traitsOf, type UnitOnNode } from '../../diagnose/cl
 import { systemClock } from '../../lib/clock.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
+import { withoutLinks } from '../../model/linked-files.ts';
 import { isSshUp, membersOf, unitNameAt, unitOn } from '../../model/lookup.ts';
-import { withoutLinks } from '../../model/manifest.ts';
 import type { RemotePageLine, RemotePageRequest } from '../../model/remote-page.ts';
 import { allNodesPhrase, listNodes } from '../../model/text/name-lists.ts';
 import { redact } from '../../model/text/redact.ts';

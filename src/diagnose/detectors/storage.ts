@@ -3,7 +3,7 @@
 import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
 import { groupsOf } from '../../model/collections.ts';
 import { nodeSubject } from '../../model/finding.ts';
-import { type ArrayFault, isArrayUsable, type MountFault } from '../../model/host.ts';
+import type { ArrayFault, MountFault, RaidArray } from '../../model/host.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { instancesOn } from '../../model/lookup.ts';
 import { isWithin } from '../../model/mounts.ts';
@@ -13,6 +13,8 @@ import { isUp } from '../../model/unit-state.ts';
 import { isLostMount } from '../health/host-faults.ts';
 import { arrayDetailText, arrayStateText, hostFaultText } from '../reasons/host-text.ts';
 import type { Detection, Detector } from './detector.ts';
+
+const isArrayUsable = ({ state }: RaidArray): boolean => state === 'active' || state === 'degraded';
 
 type LostMount = MountFault & { readonly path: string };
 

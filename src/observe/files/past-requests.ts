@@ -8,7 +8,6 @@ import { INTERVAL_MS, RATE_WINDOW_MS } from '../../analyse/request-series.ts';
 import { unrotatedPath } from '../../logs/file-lines.ts';
 import type { UnitName } from '../../model/topology.ts';
 import type { NodeShell } from '../collect/shell.ts';
-import type { FoundLogs } from './finder.ts';
 import { isCompressed, type LogFile, readContents, requestRange } from './follow.ts';
 import type { LogFormat } from './log-formats.ts';
 import type { LoggedRequests, Range, RangeContent } from './read-ranges.ts';
@@ -44,7 +43,7 @@ export type LogPast = {
 /** Describes the logs of which these ranges were counted, with all their readable generations. */
 export const requestLogsOf = (
   counted: Iterable<Range & { readonly unit: UnitName; readonly file?: LogFile }>,
-  { files, nowMs }: Pick<FoundLogs, 'files' | 'nowMs'>,
+  { files, nowMs }: { readonly files: readonly LogFile[]; readonly nowMs: number },
 ): RequestLogs => ({
   nowMs,
   logs: [...counted].map(({ unit, file, formats = [] }): RequestLog => {

@@ -39,8 +39,12 @@ const topologies = yamlBlocks
   .map(({ name, value }): Block => ({ name, value: { name: 'part', ...(value as object) } }));
 
 describe('the YAML of this project', () => {
-  it('every documented YAML example is a configuration, topology, software definition or scrape configuration', () => {
-    const others = yamlBlocks.filter((block) => !configs.includes(block) && !hasKey(block, 'services'));
+  it('every documented YAML example is a configuration, topology, software definition, scrape configuration or Ansible play', () => {
+    const isPlay = ({ value }: Block): boolean =>
+      Array.isArray(value) && value.every((play) => 'hosts' in play);
+    const others = yamlBlocks.filter(
+      (block) => !configs.includes(block) && !hasKey(block, 'services') && !isPlay(block),
+    );
     expect(
       others.filter(
         (block) => block.value !== null && !hasKey(block, 'scrape_configs') && !hasKey(block, 'units'),

@@ -29,7 +29,7 @@ const samplePattern = (state: AppState): string =>
 
 it('a trend has gaps for missed samples, and covers at most ten minutes', () => {
   expect(samplePattern(sampledInSlots([0, 0, 1, 1, 6]))).toBe('xx    x');
-  expect(samplePattern(sampledInSlots([0, 100_000]))).toBe('x'.padStart(60));
+  expect(samplePattern(sampledInSlots([0, 7, 66]))).toBe(`x${'x'.padStart(59)}`);
 });
 
 it('a trend advances once a minute while healthy, and with each sample in an outage', () => {

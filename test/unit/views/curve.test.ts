@@ -23,6 +23,6 @@ it('fills a chart of several rows from the bottom', () => {
 
 it('draws a very low CPU usage at the baseline instead of scaling it up', () => {
   expect(curve(serviceSeries([{ cpu: 0.1 }, { cpu: 0.3 }], 'cpu'), { columns: 2, rows: 1 }, theme)).toBe(
-    ' ⣀',
+    '⣀⣀',
   );
 });

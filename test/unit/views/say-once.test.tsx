@@ -311,7 +311,7 @@ it('a curve has a time axis, and loses its colour while its value is bad', () =>
     const chart = { name: 'disk', text: String, top: 100, badFrom, values: new Array<number>(18).fill(95) };
     return textOf(<Curves charts={[chart]} rows={2} />, state, { theme });
   };
-  expect(drawn(99)).toMatch(/3 min ago +now/u);
+  expect(drawn(99)).toMatch(/14:01 +14:02 +14:03 +now/u);
   expect(drawn(90)).not.toBe(drawn(99));
 });
 

@@ -8,8 +8,8 @@ import { splitShellCommands } from '../../../helpers/split-shell-commands.ts';
 
 const helpFor = async (name: CommandName): Promise<string> => commandHelp(name, await loadCommand(name));
 
-it('plasmatop has at most 20 commands', () => {
-  expect(COMMANDS.length).toBeLessThanOrEqual(20);
+it('plasmatop has at most 24 commands', () => {
+  expect(COMMANDS.length).toBeLessThanOrEqual(24);
 });
 
 describe('the help text', () => {

@@ -111,8 +111,8 @@ describe('the command line parser', () => {
   });
 
   it('a word with which other tools run a command is not taken for a node', async () => {
-    for (const word of ['run', 'exec'])
-      expect(await parseError(word, 'node02', 'id')).toContain('press ! in the console');
+    for (const word of ['exec', 'ssh'])
+      expect(await parseError(word, 'node02', 'id')).toContain('plasmatop run');
   });
 
   it('a misspelt command or flag is refused with the nearest match as a suggestion', async () => {
@@ -125,8 +125,6 @@ describe('the command line parser', () => {
   it.each([
     ['rerun join@node01 --yes', 'plasmatop restart'],
     ['--timeout 5m bring-up node01', 'plasmatop start'],
-    ['drain node01', 'type :drain'],
-    ['undrain node01', 'type :undrain'],
     ['reset-failed node01', 'plasmatop systemctl reset-failed'],
     ['kill --help', 'plasmatop systemctl kill'],
   ])(

@@ -31,7 +31,7 @@ const candidatesFor = async (...args: string[]): Promise<readonly string[]> =>
 describe('shell completion', () => {
   it('shell completion offers commands for the first argument, even after flags', async () => {
     expect(await candidatesFor('')).toEqual(COMMANDS);
-    expect(await candidatesFor('re')).toEqual(['restart', 'reload', 'report', 'replay', 'record']);
+    expect(await candidatesFor('re')).toEqual(['restart', 'reload', 'reboot', 'report', 'replay', 'record']);
     expect(await candidatesFor('--config', 'other.yaml', '--ascii', 'st')).toEqual([
       'status',
       'start',

@@ -38,9 +38,9 @@ const auditLinesFor = (id: string, time: string, outcome: string, overrides: obj
 
 test("the events view lists the cluster's recent audited actions with their operators and outcomes", async () => {
   const file = join(directory, 'audit.jsonl');
-  const thirteenHoursAgo = new Date(NOON - 13 * 3_600_000).toISOString();
+  const overADayAgo = new Date(NOON - 25 * 3_600_000).toISOString();
   const records = [
-    auditLinesFor('old', '00:00', 'succeeded', { ts: thirteenHoursAgo }),
+    auditLinesFor('old', '00:00', 'succeeded', { ts: overADayAgo }),
     auditLinesFor('first', '09:10', 'failed'),
     auditLinesFor('other', '09:20', 'succeeded', { clusterId: 'other' }),
     auditLinesFor('second', '09:30', 'succeeded'),
@@ -59,7 +59,7 @@ test("the events view lists the cluster's recent audited actions with their oper
   expect(text).toContain('restart chainfire@node02: failed, by mara: it failed');
 });
 
-test('finds no earlier actions or incident if there is no audit file or recording', async () => {
+test('finds no earlier actions if there is no audit file', async () => {
   expect(
     await readEarlierActions(join(directory, 'none', 'audit.jsonl'), { cluster: 'prod', nodes: [] }, NOON),
   ).toEqual([]);

@@ -11,7 +11,7 @@ type VerdictChanges = readonly (readonly [minute: number, to: Verdict, cause?: s
 
 /** A fake recording in which the verdict and the cause change at these minutes. */
 const recordingOf = (changes: VerdictChanges): Parameters<typeof findRecentIncidents>[0] => ({
-  changesNewestFirst: async function* () {
+  changesNewestFirst: async function* (untilMs) {
     const identify = createIdentifier();
     yield* changes
       .map(([minute, to, reason = ''], index) => {
@@ -20,6 +20,7 @@ const recordingOf = (changes: VerdictChanges): Parameters<typeof findRecentIncid
         const from = changes[index - 1]?.[1];
         return { seq: 0, subject: { kind: 'cluster' } as const, from, to, reason, atMs, incidentId: id };
       })
+      .filter(({ atMs }) => atMs <= untilMs)
       .toReversed();
   },
   at: async () =>

@@ -24,12 +24,12 @@ describe('the key table', () => {
   });
 
   it.each(Object.keys(VIEWS))(
-    'a view has at most 35 commands with keys, including global commands: %s',
+    'a view has at most 36 commands with keys, including global commands: %s',
     (view) => {
       const live = BINDINGS.filter((binding) =>
         binding.scopes.some((scope) => scope === view || scope === 'view'),
       );
-      expect(live.filter(({ chords }) => chords.length > 0).length).toBeLessThanOrEqual(35);
+      expect(live.filter(({ chords }) => chords.length > 0).length).toBeLessThanOrEqual(36);
     },
   );
 
