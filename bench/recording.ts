@@ -5,11 +5,10 @@
  * simulated, but the files are real.
  */
 
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { gunzipSync, gzipSync } from 'node:zlib';
-import { fileName, readFileName } from '../src/history/recording/format.ts';
+import { gunzipSync } from 'node:zlib';
 import { openRecording } from '../src/history/recording/reader.ts';
 import { createRecorder } from '../src/history/recording/writer.ts';
 import { systemClock } from '../src/lib/clock.ts';
@@ -18,6 +17,7 @@ import { watchedUnits } from '../src/model/topology/graph.ts';
 import { reduce } from '../src/state/reduce.ts';
 import { createAppStore } from '../src/state/store.ts';
 import { makeUnit, passingProbe, START_MS, worldWithNodes } from '../test/unit/diagnose/world.ts';
+import { addShiftedCopies } from './copy-recording.ts';
 import { median, table } from './statistics.ts';
 
 const NODES = Number(process.argv[2] ?? 50);
@@ -124,18 +124,10 @@ const bytes = readdirSync(directory).reduce((sum, name) => sum + statSync(join(d
 
 const firstHourFiles = readdirSync(directory).toSorted();
 const textOf = (name: string): string => gunzipSync(readFileSync(join(directory, name))).toString();
-for (const name of firstHourFiles) {
-  const file = readFileName(name);
-  if (file === undefined) throw new Error(name);
-  const text = textOf(name);
-  for (let after = 1; after < HOURS; after += 1) {
-    // Every timestamp in ms since the epoch has 13 digits before the decimal point.
-    const later = text.replace(/\b\d{13}\b/gu, (ms) => `${Number(ms) + after * HOUR_MS}`);
-    const number = file.number + after * firstHourFiles.length;
-    const startMs = file.startMs + after * HOUR_MS;
-    writeFileSync(join(directory, fileName({ ...file, startMs, number })), gzipSync(later, { level: 1 }));
-  }
-}
+addShiftedCopies(
+  directory,
+  Array.from({ length: HOURS - 1 }, (_, index) => (index + 1) * HOUR_MS),
+);
 
 const timed = async (work: () => unknown): Promise<number> => {
   const start = performance.now();

@@ -241,7 +241,7 @@ export const customCommandGoal = (action: SentAction): Goal => {
     statusOf: (name, observed) => {
       const { snapshot } = observed;
       const awaitsBoot = reboots && (snapshot?.bootId === undefined || !isNewBoot(snapshot, snapshotBefore));
-      if (name === node) return awaitsBoot ? pending('timeout', 'not back with a new boot') : REACHED;
+      if (name === node) return awaitsBoot ? pending('timeout', 'no new boot yet') : REACHED;
       // Until the node is back, it alone is reported as pending.
       if (awaitsBoot) return REACHED;
       const status = health.statusOf(name, observed);

@@ -17,6 +17,7 @@ import { maintenanceFor } from '../../model/maintenance-windows.ts';
 import { isSystemOrJob, serviceByName } from '../../model/topology/graph.ts';
 import { isFailing } from '../../model/unit-state.ts';
 import type { Detected } from '../detectors/detector.ts';
+import { detectorOf } from '../detectors/list.ts';
 import { servesNobody } from '../health/rollup.ts';
 import { delaysOf } from '../signals/delays.ts';
 import { explanationOf } from '../signals/log-errors.ts';
@@ -55,9 +56,18 @@ const withLogEvidence = (detection: Detected, cluster: ClusterHealth): Detected 
   };
 };
 
+/** Whether an operator has acknowledged this very fault of each subject, and has not only planned work there. */
+export const isAcknowledged = ({ kind, subjects }: Finding, cluster: ClusterHealth): boolean =>
+  subjects.length > 0 &&
+  subjects.every((subject) => {
+    const { cause, runs, stoppedMs } = maintenanceFor(cluster, subject, kind) ?? {};
+    return (cause ?? runs) !== undefined && stoppedMs === undefined;
+  });
+
 /**
  * True if all subjects, and all instances that they broke, are in maintenance; for a symptom, if all its causes are.
- * Maintenance excuses no outage, except that of a system unit or job that breaks nothing else.
+ * Maintenance excuses no outage, unless it breaks nothing else and is that of a system unit, of a job, or of units that
+ * were down already when they were acknowledged.
  */
 const isInMaintenance = (finding: Finding, cluster: ClusterHealth): boolean => {
   const { kind, subjects, services, explains, causesOutage, causedBy } = finding;
@@ -65,7 +75,8 @@ const isInMaintenance = (finding: Finding, cluster: ClusterHealth): boolean => {
   if (causedBy.length > 0) return causedBy.every(({ inMaintenance }) => inMaintenance);
   const isSystemUnitOrJob =
     services.length > 0 && services.every((name) => isSystemOrJob(serviceByName(cluster.topology, name)));
-  const isHarmfulOutage = causesOutage && (!isSystemUnitOrJob || explains.length > 0);
+  const isKnownOutage = detectorOf(finding).hasUnitsDown === true && isAcknowledged(finding, cluster);
+  const isHarmfulOutage = causesOutage && (!(isSystemUnitOrJob || isKnownOutage) || explains.length > 0);
   const brokenInstances = explainedBy(finding, cluster).filter(
     ({ verdict, unit }) => verdict === 'down' || (unit && isFailing(unit)),
   );

@@ -12,6 +12,7 @@ import type { Memory } from '../../model/memory-schema.ts';
 import { reuseIfEqual } from '../../model/structural-sharing.ts';
 import { worst } from '../health/rollup.ts';
 import { identifyIncident } from '../incident/identity.ts';
+import { isAcknowledged } from '../link/link.ts';
 import { isFault } from '../rank.ts';
 import { nextSeries } from './episodes.ts';
 import { headlineTexts, withRepairNote } from './headline.ts';
@@ -52,11 +53,16 @@ const verdictWithoutMaintenance = (
   return isOnlyMaintenance ? worst([otherVerdict, headerVerdictOf(otherFindings)]) : undefined;
 };
 
-/** The causes in the order of the findings that they explain. The suspects of the first one come before it. */
-const orderCauses = (findings: readonly Finding[]): readonly Finding[] => {
+/**
+ * The causes in the order of the findings that they explain. The suspects of the first one come before it. An
+ * acknowledged fault may have its share in a new outage, but is not what has begun it, and so comes last.
+ */
+const orderCauses = (findings: readonly Finding[], cluster: ClusterHealth): readonly Finding[] => {
   const allCauses = findings.filter(({ role }) => role === 'cause');
   const causesOfFaults = findings.flatMap((finding) => (isFault(finding) ? causesOf(finding) : []));
-  return [...new Set([...suspectsOf(causesOfFaults[0], allCauses), ...causesOfFaults, ...allCauses])];
+  const causes = [...new Set([...suspectsOf(causesOfFaults[0], allCauses), ...causesOfFaults, ...allCauses])];
+  if (cluster.facts.maintenance.size === 0) return causes;
+  return causes.toSorted((a, b) => Number(isAcknowledged(a, cluster)) - Number(isAcknowledged(b, cluster)));
 };
 
 /** Derives a cluster's summary from its ranked findings. Parts that equal those of `previous` are reused. */
@@ -75,7 +81,7 @@ export const summarise = (
   const reusedFindings = new Map(
     rankedFindings.map((finding, index) => [finding, findings[index] ?? finding]),
   );
-  const causes = orderCauses(rankedFindings).map((cause) => reusedFindings.get(cause) ?? cause);
+  const causes = orderCauses(rankedFindings, cluster).map((cause) => reusedFindings.get(cause) ?? cause);
   const warnings = findings.filter(({ role, verdict, isUnexplained }) =>
     role === 'warning' ? verdict === 'degraded' : role === 'anomaly' || (role === 'symptom' && isUnexplained),
   );

@@ -11,10 +11,11 @@ const UNIT_MS: Readonly<Record<string, number>> = {
   min: MINUTE_MS,
   h: 60 * MINUTE_MS,
   d: DAY_MS,
+  w: 7 * DAY_MS,
 };
 
 /** How a duration is written, in files and on the command line: `500ms`, `1.5s`, `1h30m`, `7d`. */
-export const DURATION = /^(?:\d+(?:\.\d+)?\s*(?:ms|s|min|m|h|d))+$/u;
+export const DURATION = /^(?:\d+(?:\.\d+)?\s*(?:ms|s|min|m|h|d|w))+$/u;
 
 /** A duration in ms; undefined for any other text. */
 export const parseDuration = (text: string): number | undefined => {

@@ -133,7 +133,7 @@ const maintenanceEntries = (dialog: MaintenanceDialog): readonly Entry[] => {
       'silences',
       mutesLines
         ? 'only this kind of log line; any other error is still reported'
-        : `notifications about ${silenced}, unless a quorum or a whole service is lost`,
+        : `notifications about ${silenced}, unless a quorum or a whole service is lost later`,
     ),
     ...optionalEntry(
       'lasts',

@@ -127,7 +127,7 @@ it('a custom command fails on a non-zero exit code, and times out if its expecte
   );
   expect(action).toMatchObject({
     outcome: 'timeout',
-    message: expect.stringContaining('not back with a new boot'),
+    message: expect.stringContaining('no new boot yet'),
   });
 });
 

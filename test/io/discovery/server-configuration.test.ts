@@ -41,7 +41,7 @@ it.each([
     sites: [
       { names: LARKSPUR_NAMES, port: 8080, isTls: false },
       { names: [], port: 443, isTls: true },
-      { names: ['shop.example'], port: 8443, isTls: true },
+      { names: ['shop.example'], port: 8443, isTls: true, coveredName: 'plasmatop.shop.example' },
     ],
     upstreams: [PHP_SOCKET, { host: '10.77.0.12', port: 8081 }],
     upstreamGroups: [{ name: 'api', servers: [expect.objectContaining({ host: '10.77.0.12', port: 8081 })] }],
