@@ -2,6 +2,7 @@
 
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { execa } from 'execa';
 import { beforeEach, expect, it } from 'vitest';
 import { confirmByName } from '../../../e2e/confirm.ts';
 import { program } from '../../../e2e/driver.ts';
@@ -21,6 +22,7 @@ import {
   untilConnected,
   waitForStatusHeadline,
 } from '../../hosts.ts';
+import { labScript, workerLabEnv } from '../../script.ts';
 
 const HEALTHY = healthyPattern({ nodes: 3 });
 
@@ -158,7 +160,9 @@ it('the Ansible play of docs/scripts.md updates and reboots one web server after
 
   const env = ['HOME', 'XDG_CONFIG_HOME', 'XDG_STATE_HOME'].map((name) => `${name}=${home}`);
   const ansible = ['ansible-playbook', '-i', join(directory, 'hosts'), join(directory, 'play.yaml')];
-  await lab('jump', 'env', ...env, 'LC_ALL=C.UTF-8', `PATH=${directory}:${process.env.PATH}`, ...ansible);
+  const variables = [...env, 'LC_ALL=C.UTF-8', `PATH=${directory}:${process.env.PATH}`];
+  // The play runs eight actions, so only the time limit of the whole story applies.
+  await execa(labScript, ['jump', 'env', ...variables, ...ansible], { stdin: 'ignore', env: workerLabEnv() });
 
   const outcomes = operator.audit().filter(({ phase }) => phase === 'outcome');
   expect(outcomes.map(({ node, verb, outcome }) => `${node} ${verb} ${outcome}`)).toEqual(
