@@ -25,7 +25,8 @@ it('a console that is opened after a slowdown has it in its graphs, and the reco
   const witness = await operator.open(120, 50);
   await witness.until(/are healthy.*req\/s/u);
   await editPages('2i sleep(3);');
-  await witness.until(/^ [◐✖] .*(?:slow|fail)/mu);
+  // A degradation of less than a minute is no incident, so the slowdown lasts until it has become an outage.
+  await witness.until(/^ ✖ .*(?:fails on both nodes|of requests fail)/mu);
   await witness.until(/haproxy .* [3-9]\.\d s /u);
   await editPages('2d');
   await witness.until(/are healthy.*p95 \d+ ms/u);
