@@ -40,6 +40,9 @@ const EXPECTATIONS: Readonly<Record<string, Expectation>> = {
   'start iam@node02': { stopsBefore: 'iam', ...SHOWS_PROMPT },
   'start node02 --yes --timeout 5m': { stopsBefore: 'iam', output: /succeeded/u },
   'start node02 --dry-run': { stopsBefore: 'fiberlb', output: /as a bring-up.*could run/su },
+  // The demo has no load balancer. The stories of the shop drain real ones.
+  'drain node02 --dry-run': { code: 2, output: /no load balancer is known/u },
+  'undrain node02 --yes': { code: 2, output: /no load balancer is known/u },
   'systemctl reset-failed node03 --yes': { hasFailedStep: true, output: /failed state cleared/u },
   'wait --for flaredb-cluster-join@node03 --json': { hasFailedStep: true, code: 2, output: /"failed"/u },
 };
@@ -62,8 +65,8 @@ it.each(examples)('the help example `plasmatop %s` gives its expected output', a
     await clock.advance(5000);
     await recorder.stop();
   }
-  const tokens = line.replace(/[|>&].*/u, '').match(/"[^"]*"|\S+/gu) ?? [];
-  const args = tokens.map((token) => token.replaceAll('"', ''));
+  const tokens = line.replace(/[|>&].*/u, '').match(/"[^"]*"|'[^']*'|\S+/gu) ?? [];
+  const args = tokens.map((token) => token.replace(/["']/gu, ''));
   if (shows) await (await open(args, { columns: 80, rows: 24 })).until(shows);
   else {
     const { exitCode, stdout, stderr } = await run(...args);

@@ -155,7 +155,7 @@ export const actionCommands = {
       },
     ],
     examples: [
-      ['plasmatop run uptime chainfire --all-at-once --yes', 'on all nodes of a service'],
+      ['plasmatop run uname chainfire --all-at-once --yes', 'on all nodes of a service'],
       [
         "plasmatop run 'sudo apt-get -y upgrade' node01 node02 --rolling --dry-run",
         'show the plan of a patch',

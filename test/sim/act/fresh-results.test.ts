@@ -89,11 +89,13 @@ it('stops a rollout if the poll before its next step shows that the quorum would
   const simulation = await openSimulated({ columns: 200 });
   const { screen, fakeSsh, world, clock, audit } = simulation;
   await openRestartConfirmation(simulation, 'chainfire');
-  // The second step begins by reading its units' settings. The first node starts to hang at that moment.
+  // The second step begins by reading its units' settings. The third node starts to hang at that moment.
+  // A hang of the first one would be blamed on its restart.
   fakeSsh.rewrite = (out, { node, line }) => {
     const [first] = restartedNodes(simulation);
+    const third = ['node01', 'node02', 'node03'].find((name) => name !== first && name !== node) ?? '';
     if (first !== undefined && node !== first && line.includes('PropagatesStopTo'))
-      world.inject({ kind: 'slow', node: first, service: 'chainfire', delayMs: 60_000 });
+      world.inject({ kind: 'slow', node: third, service: 'chainfire', delayMs: 60_000 });
     return out;
   };
   await screen.press('ctrl-y');
