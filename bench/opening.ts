@@ -11,7 +11,7 @@ import { commandOf, healthyOn, inTurn, SIZE, withConsole, withDemo } from './bui
 import { addShiftedCopies } from './copy-recording.ts';
 import { median, table } from './statistics.ts';
 
-const ROUNDS = Number(process.argv[2] ?? 15);
+const ROUNDS = Number(process.argv[2] ?? 9);
 const NODES = 3;
 const FILE_MS = 300_000;
 const FILES_PER_DAY = 288;
@@ -39,7 +39,8 @@ const rounds = await withDemo(NODES, 'steady', async (configFile) => {
     { length: FILES_PER_DAY - 1 },
     (_, index) => (index + 1 - FILES_PER_DAY) * FILE_MS,
   );
-  for (const cluster of readdirSync(recordings)) addShiftedCopies(join(recordings, cluster), shiftsMs);
+  for (const entry of readdirSync(recordings, { withFileTypes: true }))
+    if (entry.isDirectory()) addShiftedCopies(join(recordings, entry.name), shiftsMs);
   return inTurn([...Array(ROUNDS).keys()], async (round) => {
     cpSync(day, join(folder, `day${round}`), { recursive: true });
     return {
