@@ -1,8 +1,10 @@
 /** Plans an action again while its confirmation is open, so that the confirmation always shows the present plan. */
 
 import { isDeepStrictEqual } from 'node:util';
+import { isHigherRisk } from '../act/plan/risk.ts';
 import { withUncheckedNodes } from '../act/plan/unchecked.ts';
 import type { CancelTimer, Clock } from '../lib/clock.ts';
+import { targetName } from '../model/actions/action-name.ts';
 import type { PlanRequest, RolloutPlan } from '../model/rollout.ts';
 import { planOf } from '../state/dialog.ts';
 import type { AppState } from '../state/state.ts';
@@ -14,6 +16,23 @@ const MIN_PAUSE_MS = 250;
 const PAUSE_FACTOR = 10;
 
 const planInDialog = ({ ui: { dialog } }: AppState): RolloutPlan | undefined => dialog && planOf(dialog);
+
+/** Keeps the order of the displayed plan, unless its risk has risen, and another order avoids that. */
+const planAgain = (displayedPlan: RolloutPlan, plan: (request: PlanRequest) => RolloutPlan): RolloutPlan => {
+  const { verb, customCommand, targets, name, batch, canaryMs, finished, dropped, steps } = displayedPlan;
+  if (verb === 'fix') return plan({ verb, dropped });
+  const request = { verb, customCommand, targets, name, batch, canaryMs, finished };
+  const inShownOrder = plan({ ...request, shownOrder: steps.map((step) => targetName(step.plan.target)) });
+  if (steps.length < 2 || !isHigherRisk(inShownOrder.risk, displayedPlan.risk)) return inShownOrder;
+  const inBestOrder = plan(request);
+  return isHigherRisk(inShownOrder.risk, inBestOrder.risk) ? inBestOrder : inShownOrder;
+};
+
+/** The name to type is that of the riskiest step. It must not change while the operator types it. */
+const withNameOf = ({ confirmationText, verb }: RolloutPlan, plan: RolloutPlan): RolloutPlan =>
+  confirmationText !== undefined && plan.confirmationText !== undefined && verb !== 'fix'
+    ? { ...plan, confirmationText }
+    : plan;
 
 /** Watches the store until the returned function is called. */
 export const replanWhileConfirming = (
@@ -28,14 +47,9 @@ export const replanWhileConfirming = (
     const displayedPlan = planInDialog(store.getState());
     if (displayedPlan === undefined) return;
     const startedMs = clock.activeMs();
-    const { verb, customCommand, targets, name, batch, canaryMs, finished, dropped } = displayedPlan;
-    const freshPlan = withUncheckedNodes(
-      plan(
-        verb === 'fix'
-          ? { verb, dropped }
-          : { verb, customCommand, targets, name, batch, canaryMs, finished },
-      ),
-      store.getState().ui.dialog?.uncheckedNodes ?? [],
+    const freshPlan = withNameOf(
+      displayedPlan,
+      withUncheckedNodes(planAgain(displayedPlan, plan), store.getState().ui.dialog?.uncheckedNodes ?? []),
     );
     const endedMs = clock.activeMs();
     notBeforeMs = endedMs + Math.max(MIN_PAUSE_MS, PAUSE_FACTOR * (endedMs - startedMs));

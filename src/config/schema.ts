@@ -317,7 +317,7 @@ export const configSchema = strict({
   ),
   banner: key(
     bannerTextSchema,
-    'Name of this environment, shown in red beside the name of the cluster and in every confirmation. At most 20 characters.',
+    'Name of this environment, highlighted beside the name of the cluster and in every confirmation. At most 20 characters.',
     { examples: ['PRODUCTION'] },
   ),
   notify: block(

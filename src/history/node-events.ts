@@ -33,7 +33,7 @@ type Report = {
   readonly line?: Pick<NewLine, 'priority' | 'count' | 'file' | 'isRepeating'>;
   /** The report is a command that starts or stops units, and may be listed as an action, too. */
   readonly controlsUnits?: boolean;
-  /** The report belongs to the installation of the node, or plasmatop has caused it. */
+  /** The report belongs to the installation of the node, to a login, or to plasmatop's own work. */
   readonly isRoutine?: boolean;
 };
 
@@ -124,8 +124,12 @@ const isSetup = (cluster: Cluster, node: NodeName, atMs: number): boolean => {
 const hasShutDown = ({ facts }: Cluster, node: NodeName): boolean =>
   changesOn(facts, node).some(({ kind }) => kind === 'shutdown');
 
+/** A program outside of any unit has its name in parentheses. A second pair marks a child of systemd before its exec. */
+const programName = (unit: UnitName): string =>
+  unit.startsWith('((') ? 'systemd' : unitLabel(unit).replace(/^\((.*)\)$/u, '$1');
+
 const sourceOf = (cluster: Cluster, node: NodeName, unit: UnitName): string =>
-  serviceAt(cluster, node, unit)?.name ?? unitLabel(unit);
+  serviceAt(cluster, node, unit)?.name ?? programName(unit);
 
 const jobReports = (
   cluster: Cluster,
@@ -175,6 +179,11 @@ const isReactionToProbe = (cluster: Cluster, node: NodeName, atMs: number, text:
   return address !== undefined && nodeAtAddress(cluster, address, node) === undefined;
 };
 
+/** Every login, su and job of cron opens a session. The other two programs run in plasmatop's own logins. */
+const isOfLogin = (unit: UnitName, text: string): boolean =>
+  /^\({1,2}(?:sd-pam|systemd-stdio-bridge)\)/u.test(unit) ||
+  /\bsession (?:opened|closed) for user /u.test(text);
+
 const lineReport = (cluster: Cluster, node: NodeName, { unit, atMs, text, ...line }: NewLine): Report => ({
   node,
   atMs,
@@ -183,7 +192,7 @@ const lineReport = (cluster: Cluster, node: NodeName, { unit, atMs, text, ...lin
   source: sourceOf(cluster, node, unit),
   unit,
   line,
-  isRoutine: isReactionToProbe(cluster, node, atMs, text),
+  isRoutine: isOfLogin(unit, text) || isReactionToProbe(cluster, node, atMs, text),
 });
 
 const reportsOf = (cluster: Cluster): readonly Report[] => [

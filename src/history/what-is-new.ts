@@ -1,6 +1,6 @@
 /**
  * Chooses the events for the list of what is new, which the pane, `status` and reports show. In an incident, the list
- * begins shortly before the onset. On a quiet day, it has the latest entries. The list claims no connection between its
+ * begins shortly before the onset. On a quiet day, it is a digest. The list claims no connection between its
  * entries. Pure.
  */
 
@@ -11,24 +11,16 @@ import { templateOf } from '../logs/line-kind.ts';
 import { ERROR, WARNING } from '../logs/log-types.ts';
 import type { Cluster, ClusterEvent } from '../model/cluster.ts';
 import { groupsOf } from '../model/collections.ts';
-import type { NodeName } from '../model/inventory.ts';
 import { activeIncidentOf } from '../model/lookup.ts';
 import { sortByScores } from '../model/sort-by-scores.ts';
 import { EVIDENCE_LEAD_MS, type EvidenceEvent, evidenceEvents, isEvidence } from './evidence-events.ts';
+import { digestOf } from './news-digest.ts';
+import { isRepeatingLine, type NewsEntry } from './news-entry.ts';
 import { BURST_MS, isMutedLine, isNodeEvent, type NodeEvent, nodeEvents } from './node-events.ts';
+import { withoutRoutineLines } from './routine-lines.ts';
 
-export type NewsEntry = {
-  readonly event: NodeEvent | EvidenceEvent;
-  /** When it happened, which may be before the console noticed it. */
-  readonly atMs: number;
-  readonly nodes: readonly NodeName[];
-  /** The service, unit or account; empty for a node or the cluster as a whole. */
-  readonly source: string;
-  readonly text: string;
-  /** How often it has happened. */
-  readonly count: number;
-  readonly severity: 'error' | 'warning' | 'info';
-};
+/** The entries that the nodes and the findings give. */
+type Entry = NewsEntry<NodeEvent | EvidenceEvent>;
 
 /** The list begins this long before the onset, or before a fault of unknown age was first seen, ms. */
 const LEAD_MS = { dated: EVIDENCE_LEAD_MS, undated: 3_600_000 };
@@ -44,12 +36,15 @@ const PASSING_MS = 5000;
 /** Texts that are cut at different lengths are compared only if this much is left of both. */
 const ALIKE_CHARS = 20;
 
-const severityOfLine = (priority = Infinity): NewsEntry['severity'] => {
+/** What follows this many characters of an error is its context, such as the client and the request. */
+const SAME_QUOTE_CHARS = 100;
+
+const severityOfLine = (priority = Infinity): Entry['severity'] => {
   if (priority <= ERROR) return 'error';
   return priority === WARNING ? 'warning' : 'info';
 };
 
-const nodeEntry = (event: NodeEvent): NewsEntry => {
+const nodeEntry = (event: NodeEvent): Entry => {
   const { nodes, source = '', line } = event.report;
   const { atMs, reason: text } = event;
   return {
@@ -63,7 +58,7 @@ const nodeEntry = (event: NodeEvent): NewsEntry => {
   };
 };
 
-const evidenceEntry = (event: EvidenceEvent): NewsEntry => {
+const evidenceEntry = (event: EvidenceEvent): Entry => {
   const { sinceMs: atMs, nodes, source = '', label } = event.evidence;
   const text = label === 'guess' ? `guess: ${event.reason}` : event.reason;
   const severity = event.to === 'down' || label === 'log' ? 'error' : 'warning';
@@ -83,15 +78,15 @@ export const newsWindowOf = (cluster: Cluster) => {
   return { onsetMs, fromMs: firstMs - (isUndated ? LEAD_MS.undated : LEAD_MS.dated) };
 };
 
-const quoteOf = ({ event }: NewsEntry): string | undefined =>
+const quoteOf = ({ event }: Entry): string | undefined =>
   isEvidence(event) ? event.evidence.quote : event.report.line && event.reason;
 
 type Templates = { readonly text: string; readonly quote: string | undefined };
 
 /** Each entry is compared with many others. */
-const templatesByEntry = new WeakMap<NewsEntry, Templates>();
+const templatesByEntry = new WeakMap<Entry, Templates>();
 
-const templatesOf = (entry: NewsEntry): Templates => {
+const templatesOf = (entry: Entry): Templates => {
   const quote = quoteOf(entry);
   const templates = templatesByEntry.get(entry) ?? {
     text: templateOf(entry.text),
@@ -107,11 +102,11 @@ const beginAlike = (one: string, other: string): boolean =>
     ? one === other
     : one.startsWith(other) || other.startsWith(one);
 
-const hasSpreadTo = (entry: NewsEntry, other: NewsEntry): boolean =>
+const hasSpreadTo = (entry: Entry, other: Entry): boolean =>
   other.nodes.length > entry.nodes.length && entry.nodes.every((node) => other.nodes.includes(node));
 
 /** Whether `other` is a later and better description of the same finding, which has no log line. */
-const isRefinedBy = (entry: NewsEntry, other: NewsEntry): boolean => {
+const isRefinedBy = (entry: Entry, other: Entry): boolean => {
   if (!isEvidence(entry.event) || !isEvidence(other.event)) return false;
   const [{ id }, { id: otherId, label }] = [entry.event.evidence, other.event.evidence];
   // A finding gets its log line a moment after it has begun.
@@ -126,7 +121,7 @@ const isRefinedBy = (entry: NewsEntry, other: NewsEntry): boolean => {
 };
 
 /** Whether `other` says the same as `entry`, and more. */
-const isCoveredBy = (entry: NewsEntry, other: NewsEntry): boolean => {
+const isCoveredBy = (entry: Entry, other: Entry): boolean => {
   const { event } = entry;
   // An anomaly of new errors adds nothing to those errors.
   if (isEvidence(event) && event.evidence.id.startsWith(`${logErrors.kind} `))
@@ -147,13 +142,26 @@ const isCoveredBy = (entry: NewsEntry, other: NewsEntry): boolean => {
   return isClue ? isFinding || isNodeEvent(other.event) : isFinding && isNodeEvent(event);
 };
 
-const repetitionsIn = (entries: readonly NewsEntry[], textOf: (text: string) => string) =>
+const repetitionsIn = (entries: readonly Entry[], textOf: (text: string) => string) =>
   groupsOf(
     entries.toSorted((one, other) => one.atMs - other.atMs),
     ({ source, nodes, text }) => `${source} ${nodes} ${textOf(text)}`,
   );
 
-const withoutRepetitions = (entries: readonly NewsEntry[]): readonly NewsEntry[] => {
+/** Merges the entries of one source that quote the same error, as findings and several of its logs may. */
+const withEachQuoteOnce = (entries: readonly Entry[]): readonly Entry[] =>
+  groupsOf(entries, (entry) => {
+    const { quote } = templatesOf(entry);
+    return quote === undefined ? entry : `${entry.source} ${quote.slice(0, SAME_QUOTE_CHARS)}`;
+  }).map((group) => {
+    if (group.length === 1) return group[0];
+    const nodes = [...new Set(group.flatMap((entry) => entry.nodes))].toSorted();
+    const atMs = Math.min(...group.map((entry) => entry.atMs));
+    const severity = group.some((entry) => entry.severity === 'error') ? 'error' : group[0].severity;
+    return { ...group[0], nodes, atMs, severity, count: group.reduce((sum, { count }) => sum + count, 0) };
+  });
+
+const withoutRepetitions = (entries: readonly Entry[]): readonly Entry[] => {
   const { evidence: allEvidence = [], reports: allReports = [] } = Object.groupBy(entries, ({ event }) =>
     isEvidence(event) ? 'evidence' : 'reports',
   );
@@ -164,48 +172,30 @@ const withoutRepetitions = (entries: readonly NewsEntry[]): readonly NewsEntry[]
     ...(runs.at(-1) ?? runs[0]),
     count: runs.reduce((sum, { count }) => sum + count, 0),
   }));
-  const isNotCoveredBy = (others: readonly NewsEntry[]) => (entry: NewsEntry) =>
+  const isNotCoveredBy = (others: readonly Entry[]) => (entry: Entry) =>
     !others.some((other) => other !== entry && isCoveredBy(entry, other));
-  return [
+  return withEachQuoteOnce([
     ...evidence.filter(isNotCoveredBy([...evidence, ...reports])),
     ...reports.filter(isNotCoveredBy(evidence)),
-  ];
+  ]);
 };
 
-/** Whether the event is a new kind of log line that is still logged again and again. It counts like an error. */
-export const isRepeatingLine = (event: ClusterEvent): boolean =>
-  isNodeEvent(event) && event.report.line?.isRepeating === true;
-
 /** How much an entry is likely to tell: what people did and errors most, and the beginnings of symptoms least. */
-const weightOf = ({ event, severity }: NewsEntry): number => {
+const weightOf = ({ event, severity }: Entry): number => {
   if (isEvidence(event))
     return ['symptom', 'anomaly', 'guess'].includes(event.evidence.label) && !event.evidence.quote ? 0 : 2;
   if (event.report.line) return severity === 'info' && !isRepeatingLine(event) ? 1 : 2;
   return event.report.unit === undefined ? 3 : 1;
 };
 
-/** Whether the entry is a change on a node, such as an edited file, a command or a restart, and no line of a log. */
-export const isChange = ({ event }: NewsEntry): boolean =>
-  isNodeEvent(event) && event.report.line === undefined;
-
-/** On a quiet day, ordinary log lines would otherwise push out the last changes, and those a line that goes on. */
-const quietWeightOf = (entry: NewsEntry): number =>
-  isRepeatingLine(entry.event)
-    ? 2
-    : Number(entry.severity !== 'info' || isChange(entry) || isEvidence(entry.event));
-
-const keyOfSource = ({ event, source }: NewsEntry): string =>
+const keyOfSource = ({ event, source }: Entry): string =>
   isNodeEvent(event) && event.report.line === undefined
     ? event.report.label
     : `${isEvidence(event)} ${source}`;
 
 /** The entries in the order in which they get rows. `distanceMs` says how far an entry is from the time of interest. */
-const byImportance = (
-  entries: readonly NewsEntry[],
-  weight: typeof weightOf,
-  distanceMs: (entry: NewsEntry) => number,
-) => {
-  const ranked = sortByScores(entries, (entry) => [weight(entry), -distanceMs(entry)]);
+const byImportance = (entries: readonly Entry[], distanceMs: (entry: Entry) => number) => {
+  const ranked = sortByScores(entries, (entry) => [weightOf(entry), -distanceMs(entry)]);
   const rounds = new Map(
     [...Map.groupBy(ranked, keyOfSource).values()].flatMap((ofSource) =>
       ofSource.map((entry, index) => [entry, Math.floor(index / ROWS_PER_ROUND)] as const),
@@ -223,8 +213,11 @@ const quotesMutedLine = (
   nodes.every((node) => mutingWindow(cluster, { kind: 'instance', service: source, node }, quote)?.lineKinds);
 
 /** Returns all entries of the list, the most important first. `events` are those of `cluster`, in any order. */
-export const rankedNews = (cluster: Cluster, events: readonly ClusterEvent[]): readonly NewsEntry[] => {
-  const window = newsWindowOf(cluster);
+export const rankedNews = (
+  cluster: Cluster,
+  events: readonly ClusterEvent[],
+  { window } = { window: newsWindowOf(cluster) },
+): readonly NewsEntry[] => {
   const fromMs = window?.fromMs ?? cluster.atMs - QUIET_DAY_MS;
   const entries = withoutRepetitions(
     events
@@ -236,20 +229,19 @@ export const rankedNews = (cluster: Cluster, events: readonly ClusterEvent[]): r
           : [];
       }),
   );
-  const ageMs = ({ atMs }: NewsEntry): number => cluster.atMs - atMs;
-  if (window === undefined) return byImportance(entries, quietWeightOf, ageMs);
+  if (window === undefined) return digestOf(cluster, withoutRoutineLines(entries, new Set()), events, fromMs);
   // A long incident may get worse at any time, so the latest entries count as much as those at the onset.
-  const distanceMs = (entry: NewsEntry): number =>
-    Math.min(Math.abs(entry.atMs - window.onsetMs), ageMs(entry));
-  const { near = [], early = [] } = Object.groupBy(entries, ({ event, atMs }) =>
-    isNodeEvent(event) && event.report.unit !== undefined && window.onsetMs - atMs > LOG_LEAD_MS
-      ? 'early'
-      : 'near',
+  const distanceMs = ({ atMs }: Entry): number =>
+    Math.min(Math.abs(atMs - window.onsetMs), cluster.atMs - atMs);
+  const suspects = new Set(cluster.findings.flatMap(({ services }) => services));
+  const { near = [], early = [] } = Object.groupBy(
+    withoutRoutineLines(entries, suspects),
+    ({ event, atMs }) =>
+      isNodeEvent(event) && event.report.unit !== undefined && window.onsetMs - atMs > LOG_LEAD_MS
+        ? 'early'
+        : 'near',
   );
-  return [
-    ...byImportance(near, weightOf, distanceMs),
-    ...byImportance(early, weightOf, distanceMs).slice(0, EARLY_ROWS),
-  ];
+  return [...byImportance(near, distanceMs), ...byImportance(early, distanceMs).slice(0, EARLY_ROWS)];
 };
 
 /** The `count` most important of the ranked entries, oldest first. */

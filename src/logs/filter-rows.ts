@@ -1,6 +1,7 @@
 /** Filters and searches the rows of a log. */
 import { RE2JS } from 're2js';
 import { EVERY_PRIORITY, type LogRow } from './log-types.ts';
+import { ownChecksIn } from './own-checks.ts';
 import { hasLevel, shownLine } from './shown-line.ts';
 
 type LogFilter = {
@@ -9,6 +10,8 @@ type LogFilter = {
   readonly search: string;
   /** Hides the lines that do not match. Excluded lines are always hidden. */
   readonly isOnly: boolean;
+  /** Hides the requests of plasmatop's own checks, which ask for these paths, unless they match the search. */
+  readonly checkPaths?: readonly string[] | undefined;
 };
 
 const REGEX_SYNTAX = /[\\^$.*+?()[\]{}|]/u;
@@ -70,12 +73,14 @@ const matchCache = new WeakMap<RE2JS, WeakMap<LogRow, boolean>>();
 const matches = (regex: RE2JS | undefined, row: LogRow): boolean => {
   if (regex === undefined || row.kind !== 'line') return false;
   const cache = matchCache.get(regex) ?? new WeakMap<LogRow, boolean>();
-  const isMatch =
+  const isFound =
     cache.get(row) ??
     [...new Set([row.line.text, shownLine(row.line).text])].some((text) => regex.test(text));
-  matchCache.set(regex, cache.set(row, isMatch));
-  return isMatch;
+  matchCache.set(regex, cache.set(row, isFound));
+  return isFound;
 };
+
+export const isMatch = (row: LogRow, search: string): boolean => matches(parseSearch(search).finder, row);
 
 const isVisible = (row: LogRow, { priority, search, isOnly }: LogFilter): boolean => {
   const { finder, excluders } = parseSearch(search);
@@ -87,10 +92,14 @@ const filterCache = new WeakMap<readonly LogRow[], Map<string, readonly LogRow[]
 
 /** The rows that pass the filter, cached per list of rows and filter. */
 export const filterRows = (rows: readonly LogRow[], logFilter: LogFilter): readonly LogRow[] => {
-  if (logFilter.search === '' && logFilter.priority >= EVERY_PRIORITY) return rows;
+  if (logFilter.search === '' && logFilter.priority >= EVERY_PRIORITY && !logFilter.checkPaths) return rows;
   const cache = filterCache.getOrInsertComputed(rows, () => new Map());
-  const key = `${logFilter.priority} ${logFilter.isOnly} ${logFilter.search}`;
-  return cache.getOrInsertComputed(key, () => rows.filter((row) => isVisible(row, logFilter)));
+  const key = `${logFilter.priority} ${logFilter.isOnly} ${!logFilter.checkPaths} ${logFilter.search}`;
+  return cache.getOrInsertComputed(key, () => {
+    const { checkPaths, search } = logFilter;
+    const ownChecks = checkPaths && ownChecksIn(rows, checkPaths);
+    return rows.filter((row) => isVisible(row, logFilter) && (!ownChecks?.has(row) || isMatch(row, search)));
+  });
 };
 
 /** The index of the nearest row that matches the search, from `from` in steps of `step`; undefined without a match. */

@@ -8,6 +8,9 @@ export type LoggedRequest = {
   /** The method and the path: "GET /cart?id=7". */
   readonly target: string;
   readonly durationMs?: number | undefined;
+  readonly client?: string | undefined;
+  /** Absent if the format has none, or the client has sent none. */
+  readonly agent?: string | undefined;
   /** The server that answered, the client and other details, the most useful one first. */
   readonly details: readonly (string | undefined)[];
 };
@@ -59,6 +62,8 @@ const fromText = (text: string): LoggedRequest | undefined => {
     status: Number(status),
     target: `${method} ${path}`,
     durationMs: durationMs === undefined ? undefined : Number(durationMs),
+    client: withoutPlaceholder(client),
+    agent: withoutPlaceholder(agent),
     details: [server, state, client, agent, rest.replace(REQUEST_TIME, '').trim()].map(withoutPlaceholder),
   };
 };
@@ -84,11 +89,14 @@ const fromJson = (text: string): LoggedRequest | undefined => {
   const hasMessage = ![undefined, 'handled request'].includes(field('error', 'err', 'msg', 'message'));
   if (!/^\d{3}$/u.test(status) || !method || !path || hasMessage) return undefined;
   const seconds = Number(field('request_time', isJsonObject(json.request) ? 'duration' : ''));
+  const [client, agent] = [field('client_ip', 'remote_ip', 'remote_addr'), field('http_user_agent')];
   return {
     status: Number(status),
     target: `${method} ${path}`,
     durationMs: Number.isFinite(seconds) ? 1000 * seconds : undefined,
-    details: [field('client_ip', 'remote_ip', 'remote_addr'), field('http_user_agent')],
+    client,
+    agent,
+    details: [client, agent],
   };
 };
 

@@ -11,6 +11,8 @@ import { priorityLabel, readableText } from './text.ts';
 export type ShownLine = {
   /** A syslog priority. Most programs log all lines at one priority, so their text and a request's status count too. */
   readonly severity: number;
+  /** For a request, the priority whose colour it gets: a slow one matters more than a scanner's 404. */
+  readonly prominence?: number;
   /** The level that the line states, such as "error ", so that colour is not its only sign; empty below warnings. */
   readonly label: string;
   readonly text: string;
@@ -20,15 +22,34 @@ export type ShownLine = {
 const TARGET_COLUMNS = 28;
 const DURATION_COLUMNS = 6;
 
+/** A person notices a response that takes this long, ms. */
+const SLOW_MS = 1000;
+/** The request timed out, was throttled, or its client gave up. Any other 4xx is the client's own fault. */
+const UNSERVED_STATUSES = [408, 429, 499];
+/** The duration of a WebSocket is that of its whole connection. */
+const SWITCHING_PROTOCOLS = 101;
+
 const severityOfStatus = (status: number): number => {
   if (status >= 500) return ERROR;
   return status >= 400 ? WARNING : INFO;
 };
 
-const shownRequest = ({ status, target, durationMs, details }: LoggedRequest): ShownLine => {
+const prominenceOfRequest = ({ status, durationMs = 0 }: LoggedRequest): number => {
+  if (status >= 500) return ERROR;
+  const isSlow = durationMs >= SLOW_MS && status !== SWITCHING_PROTOCOLS;
+  return isSlow || UNSERVED_STATUSES.includes(status) ? WARNING : INFO;
+};
+
+const shownRequest = (request: LoggedRequest): ShownLine => {
+  const { status, target, durationMs, details } = request;
   const duration = durationMs === undefined ? '' : formatLatency(durationMs).padStart(DURATION_COLUMNS);
   const parts = [`${status}`, target.padEnd(TARGET_COLUMNS), duration, ...details];
-  return { severity: severityOfStatus(status), label: '', text: parts.filter(Boolean).join('  ').trimEnd() };
+  return {
+    severity: severityOfStatus(status),
+    prominence: prominenceOfRequest(request),
+    label: '',
+    text: parts.filter(Boolean).join('  ').trimEnd(),
+  };
 };
 
 /** The start of a line of a stack trace is no prefix. */

@@ -116,6 +116,25 @@ export const riskSchema = z.discriminatedUnion('kind', [
  */
 export type Risk = Shape<typeof riskSchema>;
 
+const userLossSchema = z.object({
+  /** `service`: a service stops working, and nothing says what that means for users. */
+  kind: z.enum(['outage', 'degraded', 'service']),
+  /** What users lose, as a sentence without its full stop; absent for the kind `service`. */
+  text: z.string().optional(),
+  /** The sentence is only what the loss of such software usually means. */
+  isGuess: z.literal(true).optional(),
+  /** The titles of the services that stop working, the nearest to the users first. */
+  services: z.array(z.string()),
+  /** Ranks the losses of one kind: a higher number is nearer to the users. */
+  weight: number,
+});
+/** The worst thing that users lose during an action. */
+export type UserLoss = Shape<typeof userLossSchema>;
+
+const harmSchema = z.enum(['data', 'outage', 'other']);
+/** What a hazard may cause: the loss of data, an outage that outlasts the action, or something less grave. */
+export type Harm = Shape<typeof harmSchema>;
+
 const precedingActionSchema = z.object({ ...requestSchema.shape, id: z.string() });
 
 const concurrentActionSchema = z.object({
@@ -165,6 +184,8 @@ export const planSchema = z.object({
    * typed confirmation. A sentence must not change while its hazard lasts, so it contains no age and no count.
    */
   hazards: z.array(z.string()).optional(),
+  /** What each of the `hazards` may cause, in the same order. */
+  harms: z.array(harmSchema).optional(),
   /** Side effects that the units' settings cause in systemd, one sentence each; absent if there are none. */
   effects: z.array(z.string()).optional(),
   /** Expected time until all of these units are back, ms. */
@@ -182,6 +203,8 @@ export const planSchema = z.object({
   quorum: z.array(forecastSchema),
   /** The user impact during or after the action, in sentences; empty if nothing that works now is lost. */
   users: z.array(z.string()),
+  /** The worst of that impact; absent if no loss is forecast. */
+  loss: userLossSchema.optional(),
   /** The reasons why the action may not run; empty if it may. */
   refusals: z.array(z.string()),
   /** The word that the operator must type to go on; absent if Enter is enough. */

@@ -43,7 +43,10 @@ const rolloutRequestSchema = z.object({
   /** Set if the rollout continues an interrupted one, whose steps it watches as if they were its own. */
   finished: z.array(finishedStepSchema).optional(),
 });
-export type RolloutRequest = Shape<typeof rolloutRequestSchema>;
+export type RolloutRequest = Shape<typeof rolloutRequestSchema> & {
+  /** The names of the targets in the order of an open confirmation, which only a change of their roles overrules. */
+  readonly shownOrder?: readonly string[];
+};
 
 /** Requests the repair of the present outage, without the steps that the operator has `dropped`. */
 export type FixRequest = Pick<RolloutPlan, 'dropped'> & { readonly verb: 'fix' };

@@ -8,7 +8,7 @@ import { unitLabel } from '../model/actions/action-name.ts';
 import { hasEnded, singleActionOf } from '../model/actions/rollouts.ts';
 import type { ClusterEvent } from '../model/cluster.ts';
 import type { NodeName } from '../model/inventory.ts';
-import { isSshUp } from '../model/lookup.ts';
+import { isProblemVerdict, isSshUp } from '../model/lookup.ts';
 import type { QueuedJob } from '../model/observation.ts';
 import type { Rollout } from '../model/rollout.ts';
 import { unitIn } from '../model/unit-state.ts';
@@ -19,9 +19,26 @@ import { targetOf, unitSubject } from './subjects.ts';
 /** Returns the id of the rollout's row among the events. */
 export const rolloutRowId = ({ id }: Rollout): ResourceId => `act:${id}`;
 
-/** Returns the rollouts that run, or whose end the operator has not acknowledged, newest first. */
-export const openRollouts = ({ rollouts, ui }: AppState): readonly Rollout[] =>
-  rollouts.filter((rollout) => !hasEnded(rollout) || !ui.acknowledged.has(rollout.id));
+/** A success is shown for this long, ms. The list of what is new keeps it. */
+const SUCCESS_SHOWN_MS = 120_000;
+
+/** A result is old once the operator has begun another action. A success is also old after a while, or a new fault. */
+const isOldResult = (state: AppState, rollout: Rollout): boolean => {
+  const { endedAtMs = Infinity, state: ending, steps } = rollout;
+  const isOwn = (other: Rollout): boolean => singleActionOf(other)?.from === undefined;
+  if (state.rollouts.some((other) => other.startedAtMs > endedAtMs && isOwn(other))) return true;
+  if (ending !== 'done' || steps.some(({ action }) => action && action.outcome !== 'succeeded')) return false;
+  const isNewFault = ({ subject, from, to, atMs }: ClusterEvent): boolean =>
+    atMs > endedAtMs && subject.kind === 'cluster' && from === 'ok' && isProblemVerdict(to);
+  return state.nowMs - endedAtMs > SUCCESS_SHOWN_MS || state.events.some(isNewFault);
+};
+
+/** Returns the rollouts that run, or whose result is neither old nor acknowledged, newest first. */
+export const openRollouts = (state: AppState): readonly Rollout[] =>
+  state.rollouts.filter(
+    (rollout) =>
+      !hasEnded(rollout) || !(state.ui.acknowledged.has(rollout.id) || isOldResult(state, rollout)),
+  );
 
 /** Returns this console's running rollouts. An action of another console does not keep this one from quitting. */
 export const localRunningRollouts = ({ rollouts }: AppState): readonly Rollout[] =>
@@ -29,10 +46,12 @@ export const localRunningRollouts = ({ rollouts }: AppState): readonly Rollout[]
 
 /** Acknowledges the result of every ended rollout. Returns the same state if all are acknowledged already. */
 export const acknowledgeAllResults = (state: AppState): AppState => {
-  const endedIds = state.rollouts.filter(hasEnded).map(({ id }) => id);
+  const endedIds = openRollouts(state)
+    .filter(hasEnded)
+    .map(({ id }) => id);
   if (state.interrupted !== undefined) endedIds.push(state.interrupted.id);
   if (endedIds.every((id) => state.ui.acknowledged.has(id))) return state;
-  return withUi(state, { acknowledged: new Set(endedIds) });
+  return withUi(state, { acknowledged: state.ui.acknowledged.union(new Set(endedIds)) });
 };
 
 /** Acknowledges the end of the rollout under the cursor, because its details were on the screen. */

@@ -4,17 +4,19 @@
  *
  * A yes needs, in this order: a reason if one is required (`why`), a plan without refusals, the acknowledgement of a
  * changed plan, the typed name if the plan has a `confirmationText`, all warnings on the screen (else `ui.unreadable`
- * says what is hidden), and that quiet moment, which arms the dialog.
+ * says what is hidden), and that quiet moment, which arms the dialog. A yes that has all this while the nodes are still
+ * being checked is kept, and runs the plan when the checks have found nothing new.
  */
 
 import { coversPlan } from '../act/plan/consent.ts';
+import { asSentence } from '../diagnose/impact/user-impact.ts';
 import { isTyped } from '../model/actions/custom-command.ts';
 import type { RolloutPlan } from '../model/rollout.ts';
 import { sanitiseLine } from '../model/text/sanitise.ts';
 import { runAdHoc } from './ad-hoc.ts';
 import { maintenanceRequest } from './maintenance.ts';
 import { type StateChange, withEffect, withTerminalHandover, withUi } from './outcome.ts';
-import type { AppState, Dialog, ReasonInput, Ui } from './state.ts';
+import type { ActionDialog, AppState, Dialog, ReasonInput, Ui } from './state.ts';
 import { previewFor } from './unit-preview.ts';
 
 const TYPED_NAME_MAX = 80;
@@ -46,11 +48,11 @@ export const confirmationIdentity = (dialog: Dialog): unknown =>
 /** True once the keyboard was quiet while this confirmation was shown, so that a yes is meant for it. */
 const isArmed = (dialog: Dialog): boolean => dialog.armedFor === confirmationIdentity(dialog);
 
-/** Says why a key came too early for the confirmation. */
-const notReadyText = (dialog: Dialog | undefined): string =>
-  dialog?.awaitsNodes
-    ? 'The nodes are still being checked. Press the key again afterwards.'
-    : 'The key came too early. Read the confirmation, and press it again.';
+const TOO_EARLY = 'The key came too early. Read the confirmation, and press it again.';
+
+/** True if a yes is meant for this confirmation, although it must wait for the checks or for the quiet after them. */
+const takesEarlyYes = (dialog: Dialog): boolean =>
+  dialog.kind === 'confirm' && dialog.isSeen === true && !isArmed(dialog);
 
 /** Returns an empty `why` field for a dialog if the configuration requires a reason and the plan is not refused. */
 export const initialReasonField = (
@@ -102,6 +104,7 @@ export const dialogWithNewPlan = (
     plan,
     reviewedPlan,
     promptedPlan: plan,
+    isSeen: false,
     why,
     typed: '',
     page: 0,
@@ -112,7 +115,7 @@ export const dialogWithNewPlan = (
 
 /** True if the changed plan has been on the screen, otherwise why the change cannot be acknowledged yet. */
 export const mayAcknowledge = ({ ui: { dialog } }: AppState): true | string =>
-  (dialog !== undefined && isArmed(dialog)) || notReadyText(dialog);
+  (dialog !== undefined && isArmed(dialog)) || TOO_EARLY;
 
 /** Makes the changed plan the one that a yes refers to. */
 export const acknowledgeChange = (state: AppState): AppState => {
@@ -188,7 +191,7 @@ export const canConfirm = ({ dialog, unreadable }: Pick<Ui, 'dialog' | 'unreadab
       return `type "${plan.confirmationText}" to continue`;
   }
   if (unreadable !== undefined) return unreadable;
-  return isArmed(dialog) || notReadyText(dialog);
+  return isArmed(dialog) || takesEarlyYes(dialog) || TOO_EARLY;
 };
 
 /** Runs what the dialog shows, once everything that it asks for is given. */
@@ -196,6 +199,12 @@ export const confirm = (state: AppState): StateChange => {
   const { dialog } = state.ui;
   // The key table already refuses this. The check is repeated here so that nothing can run unconfirmed.
   if (dialog === undefined || dialog.kind === 'maintenance' || canConfirm(state.ui) !== true) return state;
+  if (dialog.kind === 'confirm' && takesEarlyYes(dialog))
+    return withDialog(state, {
+      ...dialog,
+      hasEarlyYes: true,
+      reviewedPlan: dialog.reviewedPlan ?? dialog.plan,
+    });
   const closedState = withUi(state, { dialog: undefined });
   if (dialog.kind === 'shell')
     return withTerminalHandover(closedState, {
@@ -230,22 +239,33 @@ type QuietWait = { readonly of: unknown; readonly ms: number };
 
 const canBeArmed = (dialog: Dialog): boolean => awaitedInput(dialog) !== 'reason' && !dialog.awaitsNodes;
 
+const awaitsFirstLook = (dialog: ActionDialog): boolean =>
+  dialog.awaitsNodes === true && !dialog.isSeen && awaitedInput(dialog) !== 'reason';
+
 /** Returns the present wait for a quiet keyboard, with its duration; undefined if nothing waits. */
 export const pendingQuietWait = ({ ui: { dialog, ignored, isMoving } }: AppState): QuietWait | undefined => {
   if (dialog !== undefined && canBeArmed(dialog) && !isArmed(dialog)) {
     return { of: confirmationIdentity(dialog), ms: QUIET_MS };
   }
+  // The steps stand for this wait, because the plan stands for the one that follows the checks.
+  if (dialog?.kind === 'confirm' && awaitsFirstLook(dialog))
+    return { of: (dialog.promptedPlan ?? dialog.plan).steps, ms: QUIET_MS };
   if (ignored) return { of: ignored, ms: ignored === 'cancel-keys' ? REPEATED_NO_MS : QUIET_MS };
   return isMoving ? { of: 'cursor', ms: CURSOR_REST_MS } : undefined;
 };
 
 /** Ends the wait for a quiet keyboard: the confirmation accepts a yes, and keys are no longer ignored. */
-export const afterQuiet = (state: AppState): AppState => {
+export const afterQuiet = (previousState: AppState): StateChange => {
+  const state = withUi(previousState, { ignored: undefined, isMoving: false });
   const { dialog } = state.ui;
-  const shouldArm = dialog !== undefined && canBeArmed(dialog);
-  return withUi(state, {
-    ignored: undefined,
-    isMoving: false,
-    ...(shouldArm ? { dialog: { ...dialog, armedFor: confirmationIdentity(dialog) } } : {}),
-  });
+  if (dialog?.kind === 'confirm' && awaitsFirstLook(dialog))
+    return withDialog(state, { ...dialog, isSeen: true });
+  if (dialog === undefined || !canBeArmed(dialog)) return state;
+  const armed = { ...dialog, armedFor: confirmationIdentity(dialog) };
+  if (armed.kind !== 'confirm' || !armed.hasEarlyYes) return withDialog(state, armed);
+  const armedState = withDialog(state, { ...armed, hasEarlyYes: false });
+  const obstacle = canConfirm(armedState.ui);
+  return obstacle === true
+    ? confirm(armedState)
+    : { state: armedState, effects: [], notice: `Nothing was run. ${asSentence(obstacle)}` };
 };

@@ -1,6 +1,6 @@
 /** Defines the effects: the I/O that the store asks the rest of the program to do. */
 
-import type { NewsEntry } from '../history/what-is-new.ts';
+import type { NewsEntry } from '../history/news-entry.ts';
 import type { LogPart, LogRequest } from '../logs/log-types.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { NodeName } from '../model/inventory.ts';

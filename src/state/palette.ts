@@ -52,7 +52,7 @@ const showRowOf = (state: AppState, id: ResourceId): AppState | undefined => {
     case 'service':
       return showAtRow(unfoldAncestors(state, id, ref.service), 'tree', id);
     default:
-      return undefined;
+      return id.startsWith('job:') ? showAtRow(state, 'tree', id) : undefined;
   }
 };
 

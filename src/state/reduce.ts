@@ -95,7 +95,11 @@ const applyConfiguration = (
 
 /** Makes a restored confirmation wait for a quiet keyboard again before it accepts a yes. */
 const disarmDialog = (dialog: Dialog | undefined): Dialog | undefined =>
-  dialog && { ...dialog, armedFor: undefined };
+  dialog && {
+    ...dialog,
+    armedFor: undefined,
+    ...(dialog.kind === 'confirm' && { isSeen: false, hasEarlyYes: false }),
+  };
 
 /** Undoes an Esc that was in fact the start of another key, by restoring from `before` all that an Esc can change. */
 const undoEsc = (state: AppState, before: AppState): StateChange => {
@@ -220,7 +224,7 @@ const apply = (state: AppState, event: AppEvent): StateChange => {
     case 'dialog-warning':
       return withDialogFields(state, { warning: event.text });
     case 'quiet':
-      return afterQuiet(state);
+      return withNoticeOf(outcomeOf(afterQuiet(state)));
     case 'declined': {
       const closed = withUi(state, {
         dialog: undefined,

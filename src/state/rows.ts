@@ -17,7 +17,6 @@ import { incidentEvent, isIncidentEvent } from '../history/incident/incident-eve
 import type { EndedIncident } from '../history/incident/incident-times.ts';
 import { type OperatorAction, operatorActionsOf } from '../history/incident/operator-actions.ts';
 import { isNodeEvent, type NodeEvent, nodeEvents } from '../history/node-events.ts';
-import { type NewsEntry, newsWindowOf, rankedNews } from '../history/what-is-new.ts';
 import type { Action, ActionTarget } from '../model/action.ts';
 import { targetName } from '../model/actions/action-name.ts';
 import { actionsOf, singleActionOf } from '../model/actions/rollouts.ts';
@@ -57,7 +56,7 @@ import { NEEDS_REBOOT, NEEDS_RESTART, needsRestart, rebootReasonOf } from './ver
  * Returns a row for each action, newest first, from any console or run by hand. The steps of a listed rollout get no
  * rows. Tracked actions are those in `state.rollouts`; the others come from the audit, sudo logs or a recording.
  */
-const actionEventsOf = (state: AppState): readonly OperatorActionEvent[] => {
+export const actionEventsOf = (state: AppState): readonly OperatorActionEvent[] => {
   const { rollouts, laterEvents, laterActions, mode } = state;
   const consoleName = mode.source === 'past' ? 'the recording console' : 'this console';
   const byId = new Map<string, OperatorActionEvent>();
@@ -209,27 +208,12 @@ const eventTags = ({ inventory }: AppState, { subject }: ClusterEvent): readonly
   return nodeByName(inventory, name)?.tags ?? [];
 };
 
-const nodeEventsOf = memoizeByInputs(
+export const nodeEventsOf = memoizeByInputs(
   (state) => {
     const { facts, cluster } = displayedData(state);
     return [facts.changes, facts.logErrors, facts.units.size, cluster.topology];
   },
   (state) => nodeEvents(displayedCluster(state)),
-);
-
-/** The rank of an entry depends on its age. */
-const RANK_NEWS_EVERY_MS = 5000;
-
-/** The entries of the list of what is new, the most important first. */
-export const newsOf = memoizeByInputs(
-  (state) => {
-    const cluster = displayedCluster(state);
-    const { onsetMs, fromMs } = newsWindowOf(cluster) ?? {};
-    const period = Math.floor(cluster.atMs / RANK_NEWS_EVERY_MS);
-    return [displayedData(state).events, nodeEventsOf(state), onsetMs, fromMs, period];
-  },
-  (state): readonly NewsEntry[] =>
-    rankedNews(displayedCluster(state), [...displayedData(state).events, ...nodeEventsOf(state)]),
 );
 
 /** Two records of one start, stop or command are at most this far apart, ms. */
@@ -259,13 +243,13 @@ const repeatsVerdict = (event: ClusterEvent, verdictTimes: ReadonlySet<number>):
   event.evidence.quote === undefined &&
   verdictTimes.has(event.atMs);
 
-/** Returns all events, actions and changes, newest first. Events before the console started come from journals. */
 /** A journal notes a change at most this long before or after a console does, ms. */
 const SAME_CHANGE_MS = 10_000;
 
 const isSameChange = (one: ClusterEvent, other: ClusterEvent): boolean =>
   Math.abs(one.atMs - other.atMs) < SAME_CHANGE_MS && eventSubject(one) === eventSubject(other);
 
+/** Returns all events, actions and changes, newest first. Events before the console started come from journals. */
 const allEventsOf = (state: AppState): readonly ClusterEvent[] => {
   const { events, facts } = displayedData(state);
   const { earlierEvents = [], pastIncidents = [] } = state;
@@ -345,6 +329,12 @@ export const rowIds = (state: AppState, frame: ViewState): readonly ResourceId[]
     default:
       return [];
   }
+};
+
+/** The id of the row of the service that users call: the highest that logs requests, or else the first of the flow. */
+export const entryRowId = (cluster: Cluster): ResourceId | undefined => {
+  const service = frontTraffic(cluster)?.service ?? cluster.topology.flow[0]?.to;
+  return service && `service:${service}`;
 };
 
 /** The row of the cause or, without one, of the service that users call. */

@@ -132,6 +132,10 @@ export type ActionDialog = Confirmation & {
   readonly selectedStep?: string;
   /** The dialog shows all commands and explanations, not the summary. */
   readonly isInFull?: boolean;
+  /** The dialog was on screen with a quiet keyboard while its nodes were still being checked. */
+  readonly isSeen?: boolean;
+  /** The operator has said yes during those checks. It counts at their end, unless the plan has gone beyond that yes. */
+  readonly hasEarlyYes?: boolean;
   /** The text that the operator has typed so far, if the plan requires the target's name. */
   readonly typed: string;
 };

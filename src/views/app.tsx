@@ -11,7 +11,7 @@ import { Confirm } from './confirm/confirm.tsx';
 import { CurrentView } from './current-view.tsx';
 import { Footer } from './frame/footer.tsx';
 import { Header, TinyScreen } from './frame/header.tsx';
-import { InterruptedRollout, StatusLines } from './frame/status-lines.tsx';
+import { InterruptedRollout, StatusLine } from './frame/status-lines.tsx';
 import { Tabs } from './frame/tabs.tsx';
 import { Palette } from './palette/palette.tsx';
 import { Region, Stack } from './parts/boxes.tsx';
@@ -107,7 +107,7 @@ const Screen = ({ headerRows }: { readonly headerRows: number }) => (
       <Dialog />
     </Region>
     <GuardedPart name="footer">
-      <StatusLines />
+      <StatusLine />
       <Footer />
     </GuardedPart>
   </>

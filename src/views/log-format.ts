@@ -9,11 +9,11 @@ import type { LogLine } from '../model/observation.ts';
 import { formatAge, formatTimeOfDay } from '../model/text/durations.ts';
 import { type AppState, displayedData } from '../state/state.ts';
 
-/** Returns the colour of a line. Only errors and warnings are coloured. */
+/** Returns the colour of a line. Only errors, warnings and slow requests are coloured. */
 export const logTone = (line: LogLine): Tone => {
-  const { severity } = shownLine(line);
-  if (severity <= ERROR) return 'down';
-  return severity === WARNING ? 'degraded' : 'plain';
+  const { severity, prominence = severity } = shownLine(line);
+  if (prominence <= ERROR) return 'down';
+  return prominence === WARNING ? 'degraded' : 'plain';
 };
 
 /** In the operator's time zone: "14:02:31", or "20 Nov 14:02:31" if it is not of today. */

@@ -18,7 +18,7 @@ testSampleScenes([
     keys: ['r'],
     prepare: withPlanner,
     hasSnapshot: true,
-    shows: ['1. node02 (follower) 2. node03 (follower) 3. node01 (leader)', 'stops at the first failure'],
+    shows: ['one at a time?', '1 node02 (follower) no outage', '2 node03 (follower)', '3 node01 (leader)'],
   },
   {
     name: 'confirm-rollout-stop',
@@ -36,7 +36,7 @@ testSampleScenes([
     situation: 'quorum-lost',
     keys: ['g', 'j', 'r'],
     prepare: (store) => withPlanner(store, ['alice restarted flaredb@node02 3 min ago: recovered in 6 s']),
-    shows: ['! alice restarted flaredb@node02 3 min ago'],
+    shows: ['alice restarted flaredb@node02 3 min ago'],
   },
   {
     name: 'confirm-rollout-partly',
@@ -45,7 +45,7 @@ testSampleScenes([
     prepare: withPlanner,
     shows: [
       'Stop chainfire on 2 of 3 nodes?',
-      'Skips chainfire@node02',
+      'more warning',
       'LOST for flaredb: 3 votes now and 1 afterwards',
     ],
   },
@@ -54,7 +54,7 @@ testSampleScenes([
     situation: 'node-lost',
     keys: ['2', 'j', 'l', ' ', 'l', ' ', 'r'],
     prepare: withPlanner,
-    shows: ['Restart 2 marked?', 'It cannot run now.'],
+    shows: ['Restart 2 marked, one at a time?', 'It cannot run now.'],
   },
   {
     name: 'confirm-offered',
@@ -78,7 +78,7 @@ testSampleScenes([
     hasSnapshot: true,
     shows: [
       'Fix: run 4 steps?',
-      `1. ${restartStep('chainfire', 'node02')}`,
+      `1 ${restartStep('chainfire', 'node02')}`,
       'will not fix flashdns on node02',
     ],
   },
@@ -97,7 +97,7 @@ testSampleScenes([
     hasSnapshot: true,
     shows: [
       `${restartTitle('chainfire', 'node02')}?`,
-      '3 votes now, 2 during the │ │ action',
+      'No impact is expected, because the quorum holds without it.',
       `${READY_FOR_YES}, run it`,
     ],
   },
@@ -129,7 +129,7 @@ testSampleScenes([
     situation: 'quorum-lost',
     keys: ['2', 'j', 'l', ...paletteKeys('start')],
     prepare: withPlanner,
-    shows: ['Quorum would be regained for chainfire.', 'The start limit of chainfire will be cleared first'],
+    shows: ['Users lose nothing', 'Quorum would be regained for chainfire.'],
   },
   {
     name: 'confirm-reset-failed',
@@ -161,7 +161,8 @@ testSampleScenes([
     hasSnapshot: true,
     shows: [
       'LOST for chainfire and flaredb: 2 votes now, 1 during ║ ║ the action',
-      'This would break the quorum. Type "chainfire" to continue: chainf▏',
+      'Users will have an outage for about 36 s: new VMs',
+      'Type "chainfire" to continue: chainf▏',
       'Ctrl-Y after the name',
     ],
   },
@@ -172,7 +173,7 @@ testSampleScenes([
     prepare: withPlanner,
     size: [60, 16],
     hasSnapshot: true,
-    shows: ['LOST for chainfire', '↓ shows 3 more lines', 'to continue: chainf▏'],
+    shows: ['LOST for chainfire', 'to continue: chainf▏'],
   },
   {
     name: 'confirm-reason',

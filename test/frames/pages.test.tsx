@@ -15,7 +15,7 @@ testSampleScenes([
     situation: 'healthy',
     keys: ['?'],
     hasSnapshot: true,
-    shows: ['HELP enter explains keys', 'In the palette:'],
+    shows: ['HELP enter explains keys', 'Maintain', ':drain'],
   },
   {
     name: 'help-in-full',

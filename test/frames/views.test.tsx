@@ -86,7 +86,7 @@ testSampleScenes([
     situation: 'quorum-lost',
     keys: [...paletteKeys('group'), 'l'],
     hasSnapshot: true,
-    shows: ['━ requires ┄ wants', '└┄▸ plasmavmc wants chainfire, iam ◐ degraded: needs chainfire'],
+    shows: ['━ requires ┄ wants', '└┄▸ plasmavmc chainfire, iam ◐ degraded: needs chainfire'],
   },
   {
     name: 'tree-dependencies-ascii',
@@ -208,7 +208,7 @@ testSampleScenes([
     name: 'nodes-marked',
     situation: 'healthy',
     keys: ['2', 'l', ' ', 'j', ' '],
-    shows: ['2 instances marked · chainfire', 'node01 ● ok ssh up ●◆'],
+    shows: ['2 instances marked · chainfire', 'node02 ● ok ssh up ◆ chainfire flaredb'],
   },
   {
     name: 'node-marked',
@@ -244,11 +244,7 @@ testSampleScenes([
     situation: 'quorum-lost',
     keys: ['2', 'j', 'l'],
     hasSnapshot: true,
-    shows: [
-      'cha flr iam pla nov fls fib lig k8s',
-      'node02 ✖ down ssh up ✖ ⊘ ⊘ ◐',
-      'chainfire on node02: details [log]',
-    ],
+    shows: ['node02 ✖ down ssh up ✖ chainfire', 'chainfire on node02: details [log]'],
   },
   { name: 'nodes-lost', situation: 'node-lost', keys: ['2', 'n'], shows: ['❯node02 ✖ no reply ssh fails'] },
   {
@@ -317,7 +313,6 @@ testSampleScenes([
     shows: [
       'now active, not healthy yet',
       'ran ssh node01 -- sudo -n systemctl restart -- chainfire.service',
-      '+2 more',
     ],
   },
   {

@@ -51,18 +51,23 @@ const SCENES: readonly WideScene[] = [
     situation: 'healthy',
     size: [120, 40],
     hasSnapshot: true,
-    shows: ['node02 health ● ok 8 ms', 'note: node02 · / will be full in 1 h'],
+    shows: [
+      'disk node02 / will be full in 1 h',
+      'health check, peak 8 ms',
+      'note: node02 · / will be full in 1 h',
+    ],
   },
   {
     name: 'hosts-tree-healthy-tall',
     situation: 'healthy',
     size: [100, 45],
-    keys: ['\t', '\t'],
-    shows: ['health check, peak 8 ms', 'note: node02 · / will be full in 1 h'],
+    keys: ['\t'],
+    shows: ['node02 health ● ok 8 ms', 'note: node02 · / will be full in 1 h'],
   },
   {
     name: 'hosts-tree-healthy-large',
     situation: 'healthy',
+    keys: ['g'],
     size: [200, 60],
     hasSnapshot: true,
     shows: ['chainfire: [checks]', '─ chainfire: graphs ─', 'health check, peak 8 ms'],
@@ -146,6 +151,7 @@ describe('the home view of a large terminal', () => {
     const store = sampleStore('healthy');
     addHourOfHostReadings(store);
     const screen = await openScreen(store, ...LARGE);
+    await screen.press('g');
     const titleRows = (): readonly number[] =>
       ['SERVICE', '─ chainfire: graphs', 'chainfire: [log]'].map((title) =>
         screen.lines().findIndex((line) => line.includes(` ${title} `)),

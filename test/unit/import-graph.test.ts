@@ -56,7 +56,7 @@ const DIAGNOSE = [
 
 /** These do no I/O, so they import neither Node nor a file that is not pure. */
 const PURE =
-  /^(?:model|facts|logs|analyse|diagnose|act\/(?:plan|audit)|history\/(?:incident|journals|events|evidence-events|node-events|what-is-new)|state|hooks(?!\/keyboard)|views)[/.]/;
+  /^(?:model|facts|logs|analyse|diagnose|act\/(?:plan|audit)|history\/(?:incident|journals|events|evidence-events|node-events|what-is-new|news-digest|news-entry|routine-lines)|state|hooks(?!\/keyboard)|views)[/.]/;
 
 type Import = { readonly file: string; readonly specifier: string };
 

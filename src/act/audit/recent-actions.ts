@@ -37,6 +37,10 @@ const endingText = ({ end }: AuditEntry): string => {
   return end.message === '' ? end.outcome : end.message;
 };
 
+/** A plan says itself if one of its servers is still drained. */
+const isEndedDrain = ({ verb, end }: AuditEntry): boolean =>
+  end !== undefined && isVerb(verb) && verbs[verb].actsOnBalancer === true;
+
 /** The operator and the process of this console. */
 export type Actor = { readonly user: Operator; readonly writer: Writer };
 
@@ -59,6 +63,7 @@ export const recentActionTexts = (
     nowMs - entry.atMs <= RECENT_MS &&
     entry.atMs <= nowMs &&
     !isSameWriter(entry.writer, actor.writer) &&
+    !isEndedDrain(entry) &&
     plans.some((plan) => overlapsPlan(entry, plan));
   const describe = (entry: AuditEntry): RecentAction => {
     const operator =

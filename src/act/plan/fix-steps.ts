@@ -104,7 +104,7 @@ export const whyUnproved = (
 /** `whyUnproved` for an action that has no plan yet. */
 export const whyUnprovedNow = (cluster: Cluster, action: ActionRequest): string | undefined => {
   const { changeSet } = runGuard(cluster, action);
-  return whyUnproved(cluster, { changes: changeSet.changes, hazards: hazardsOf(changeSet) });
+  return whyUnproved(cluster, { changes: changeSet.changes, hazards: [...hazardsOf(changeSet).keys()] });
 };
 
 /** Returns true if the fix can run the action now, or else why it leaves it to the operator; undefined if it is moot. */

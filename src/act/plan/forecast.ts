@@ -54,6 +54,7 @@ import { isActivating, isOutOfService, isStopping, snapshotIfFresh, unitIn } fro
 import { isVoter, isVoting } from '../../model/votes.ts';
 import { currentVoters, holdsVote, membersWithRoles, quorumUncertainty } from './member-votes.ts';
 import { highestOfRisks } from './risk.ts';
+import { userLossOf, worstLoss } from './user-loss.ts';
 
 /** The situation in which an action on `node` is forecast. */
 export type ForecastScope = {
@@ -238,7 +239,7 @@ const quorumForecast = (
   ];
 };
 
-export type ActionCosts = Pick<Plan, 'quorum' | 'users' | 'risk'>;
+export type ActionCosts = Pick<Plan, 'quorum' | 'users' | 'loss' | 'risk'>;
 
 /** Whether a capability (something that users can do) is worse than now, even if only its redundancy is lost. */
 const losesFunctionOrRedundancy = ({ before, during }: CapabilityChange): boolean =>
@@ -391,15 +392,13 @@ const forecastCosts = (
     return {
       quorum,
       users: userImpactOf(transition, consequences),
+      loss: userLossOf(consequences),
       risk: riskOf(scope, transition, quorum, consequences, units),
     };
   const fullyWatchedUnits = units.filter((unit) => !partlyWatched.some((service) => hasUnit(service, unit)));
   const unknownImpact = `Not known: no other member of ${sentenceList(uncertainServices, 'or')} is watched.`;
-  return {
-    quorum,
-    users: [unknownImpact, ...forecastCosts(scope, transition, fullyWatchedUnits).users],
-    risk: { kind: 'unknown-votes' },
-  };
+  const { users, loss } = forecastCosts(scope, transition, fullyWatchedUnits);
+  return { quorum, users: [unknownImpact, ...users], loss, risk: { kind: 'unknown-votes' } };
 };
 
 /**
@@ -413,6 +412,7 @@ const withStopCosts = (costs: ActionCosts, stopCosts: ActionCosts): ActionCosts 
     ).values(),
   ],
   users: [...new Set([...costs.users, ...stopCosts.users])],
+  loss: worstLoss([costs.loss, stopCosts.loss]),
   risk: highestOfRisks([costs.risk, stopCosts.risk]),
 });
 

@@ -8,7 +8,7 @@
 import { groupProblems } from '../../diagnose/health/group-checks.ts';
 import { canTakeOver } from '../../diagnose/health/serving.ts';
 import { promotionHazard, thawHazard, withLeadersBack } from '../../diagnose/steps/promotion.ts';
-import type { Action, Plan } from '../../model/action.ts';
+import type { Action, Harm, Plan } from '../../model/action.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
@@ -209,17 +209,21 @@ const lostLockHazards = (input: HazardInput): readonly string[] => {
   });
 };
 
-/** Returns the running units that restart, each with the files that changed since its process started. */
+/**
+ * Returns the running units that restart, each with the files that changed since its process started or, with
+ * `isUnloaded`, with those that no reload has read either.
+ */
 export const filesChangedSinceStart = (
   cluster: Cluster,
   changes: readonly PlannedChange[],
+  mark: 'isNewer' | 'isUnloaded' = 'isNewer',
 ): readonly { readonly unit: UnitName; readonly paths: readonly string[] }[] =>
   changesOfKind(changes, 'restart').flatMap(({ node, unit }) => {
     const manifest = cluster.facts.manifest.get(node)?.units.find((one) => one.unit === unit);
     const unitFacts = unitOn(cluster, node, unit);
     if (manifest === undefined || !isUp(unitFacts) || unitFacts?.invocation !== manifest.invocation)
       return [];
-    const paths = manifest.parts.flatMap(({ path, isNewer }) => (isNewer ? path : []));
+    const paths = manifest.parts.flatMap((part) => (part.isNewer && part[mark] ? part.path : []));
     return paths.length > 0 ? { unit, paths } : [];
   });
 
@@ -290,37 +294,39 @@ const unknownChangeHazards = ({ changes }: ChangeSet): readonly string[] =>
 const unreadableDataHazards = ({ cluster }: ChangeSet): readonly string[] =>
   (cluster.options.unreadable ?? []).map(unreadHazard);
 
-const HAZARD_FINDERS: readonly ((input: HazardInput) => readonly string[])[] = [
-  oneShotHazards,
-  failoverHazards,
-  waitingWritesHazards,
-  promotionHazards,
-  startHazards,
-  killedStopHazards,
-  lostLockHazards,
-  managedHazards,
-  (input) => sideEffectsOf(input).hazards,
-  contentHazards,
-  erasedFileHazards,
-  teardownHazards,
-  probableGroupHazards,
-  groupCheckHazards,
-  neededMemberHazards,
-  nameServerHazards,
-  changedFileHazards,
-  configTestHazards,
-  forgottenDrainHazards,
-  undrainHazards,
-  unprotectedWorkHazards,
-  concurrentDrainHazards,
-  vanishedDrainHazards,
-  lostInRebootHazards,
-  nodeDownHazards,
-  unknownChangeHazards,
-  unreadableDataHazards,
+type HazardFinder = (input: HazardInput) => readonly string[];
+
+/** Each function with the worst that its hazards may cause, by which a confirmation ranks its warnings. */
+const HAZARD_FINDERS: readonly (readonly [HazardFinder, Harm])[] = [
+  [oneShotHazards, 'outage'],
+  [failoverHazards, 'data'],
+  [waitingWritesHazards, 'outage'],
+  [promotionHazards, 'data'],
+  [startHazards, 'outage'],
+  [killedStopHazards, 'outage'],
+  [lostLockHazards, 'outage'],
+  [managedHazards, 'outage'],
+  [(input) => sideEffectsOf(input).hazards, 'other'],
+  [contentHazards, 'other'],
+  [erasedFileHazards, 'other'],
+  [teardownHazards, 'other'],
+  [probableGroupHazards, 'outage'],
+  [groupCheckHazards, 'outage'],
+  [neededMemberHazards, 'outage'],
+  [nameServerHazards, 'outage'],
+  [changedFileHazards, 'outage'],
+  [configTestHazards, 'outage'],
+  [forgottenDrainHazards, 'other'],
+  [undrainHazards, 'other'],
+  [unprotectedWorkHazards, 'other'],
+  [concurrentDrainHazards, 'other'],
+  [vanishedDrainHazards, 'other'],
+  [lostInRebootHazards, 'outage'],
+  [nodeDownHazards, 'outage'],
+  [unknownChangeHazards, 'other'],
+  [unreadableDataHazards, 'other'],
 ];
 
-/** Returns one sentence for each hazard. An empty list does not prove safety, which `safety.ts` decides. */
-export const hazardsOf = (input: HazardInput): readonly string[] => [
-  ...new Set(HAZARD_FINDERS.flatMap((find) => find(input))),
-];
+/** Returns one sentence for each hazard, with its harm. An empty result does not prove safety, which `safety.ts` decides. */
+export const hazardsOf = (input: HazardInput): ReadonlyMap<string, Harm> =>
+  new Map(HAZARD_FINDERS.flatMap(([find, harm]) => find(input).map((text) => [text, harm])));

@@ -276,7 +276,7 @@ const assess = (request: PlanInput, changeSet: ChangeSet, running: readonly Acti
   // `changeSet` contributes the changes and the units' facts and settings, and `scope` the other actions and steps.
   const changes = assessChanges({ ...changeSet, ...scope, quorum: forecast.quorum });
   // The residual risk, here a change that is not proved safe, is needed already: `resolveConflicts` compares the risks
-  // with and without waiting. `forecast` contributes `quorum` and `users`.
+  // with and without waiting. `forecast` contributes `quorum`, `users` and `loss`.
   return { ...forecast, changes, risk: forecast.risk ?? residualRisk({ target, changes }) };
 };
 
@@ -296,17 +296,18 @@ export const planAction = (request: PlanInput): Plan => {
     (running) => assess(request, changeSet, running),
   );
   const firstUnit = newestUnitFacts(context, units[0] ?? '');
-  const hazards = hazardsOf({
+  const harms = hazardsOf({
     ...changeSet,
     running: request.running,
     expectsNewFiles: isPatch(request.customCommand),
   });
+  const hazards = [...harms.keys()];
   const concurrentActions = concurrentActionsOf(
     request,
     interruptedUnits(changeSet.changes).length > 0,
     changedUnits(changeSet.changes),
   );
-  const { risk: assessedRisk, ...forecast } = assessment;
+  const { risk: assessedRisk, loss, ...forecast } = assessment;
   // `residualRisk` runs again because `assess` saw neither the hazards nor the concurrent actions.
   // Of the assessment, it reads only `changes`.
   const risk = highestOfRisks([
@@ -335,12 +336,13 @@ export const planAction = (request: PlanInput): Plan => {
     expectedMs,
     estimatedMs: estimateMs(cluster, { verb, target, ...affected, ...draining, expectedMs, isJob }),
     ...forecast, // quorum, users, changes
+    ...(loss && { loss }),
     refusals: [...refusals, ...balancerRefusals(changeSet, request, draining)],
     ...(configTests.length === 0 ? {} : { configTests }),
     ...draining, // drains, undrained
     ...(skips.length === 0 ? {} : { skips }),
     ...(effects.length === 0 ? {} : { effects }),
-    ...(hazards.length === 0 ? {} : { hazards }),
+    ...(hazards.length === 0 ? {} : { hazards, harms: [...harms.values()] }),
     ...(risk === undefined ? {} : { risk, confirmationText: targetShortName(target) }),
     ...(actionsToAwait.length === 0
       ? {}

@@ -46,9 +46,9 @@ export const withRestoredVotes = (topology: Topology, plan: Plan, earlier: reado
   // Units that stay stopped are a risk that no restored vote removes.
   if (!brokeQuorum || plan.skips !== undefined || quorum.some(({ breaks }) => breaks))
     return { ...plan, quorum };
+  const { confirmationText, risk: _risk, loss: _loss, ...fields } = plan;
   if (quorum.some(({ uncertainty }) => uncertainty !== undefined))
-    return { ...plan, quorum, users: [], risk: { kind: 'unknown-votes' } };
-  const { confirmationText, risk: _, ...fields } = plan;
+    return { ...fields, quorum, users: [], confirmationText, risk: { kind: 'unknown-votes' } };
   // No restored vote removes a hazard, or proves another change safe.
   const risk = residualRisk(plan);
   return { ...fields, quorum, users: [], ...(risk && { risk, confirmationText }) };

@@ -9,15 +9,18 @@ import { canTakeOver } from '../../diagnose/health/serving.ts';
 import { loneLeader } from '../../diagnose/steps/alternatives.ts';
 import { isAwaitedLeader } from '../../diagnose/steps/promotion.ts';
 import type { ActionTarget, Plan } from '../../model/action.ts';
+import { targetName } from '../../model/actions/action-name.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { instanceAt, instancesOfTarget } from '../../model/lookup.ts';
 import type { StepRole } from '../../model/rollout.ts';
+import { sortByScores } from '../../model/sort-by-scores.ts';
 import { sentenceList } from '../../model/text/phrases.ts';
 import { peerPortOf, replicatesAsynchronously } from '../../model/topology/replication.ts';
 import { serviceAt } from '../../model/topology/shared-unit-names.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import { stopsNoRunningUnit } from '../plan/conflicts.ts';
 import { hostRoleOf } from '../plan/shutdown.ts';
+import { lossRank } from '../plan/user-loss.ts';
 
 /** Lower ranks run first. `alone` is a leader that most members have left, and `plain` has no known role. */
 const RANK: Readonly<Record<StepRole, number>> = {
@@ -34,7 +37,7 @@ const RANK: Readonly<Record<StepRole, number>> = {
 /** The last primary of a group that has none now runs before all roles. */
 const AWAITED_LEADER_RANK = -1;
 
-type Step = Pick<Plan, 'target' | 'customCommand'>;
+type Step = Pick<Plan, 'target' | 'customCommand' | 'loss'>;
 
 /** Returns the present role of the step's target. */
 export const roleOf = (cluster: Cluster, { target, customCommand }: Step): StepRole => {
@@ -75,20 +78,27 @@ const isHealthyTarget = (cluster: Cluster, target: ActionTarget): boolean =>
 /**
  * Sorts items by the present role of their targets. The last primary of a group that has none now comes first, because
  * its replicas may have older data. Within a role, faulty and drained instances come before the healthy ones, which serve
- * meanwhile.
+ * meanwhile, and then the steps that cost users least: the first step is the canary, which the only instance of a
+ * service must not be. `shownOrder` has the names of the targets in an open confirmation. It replaces these two rules,
+ * whose inputs may change from poll to poll.
  */
 export const inRolloutOrder = <T>(
   cluster: Cluster,
   items: readonly T[],
   stepOf: (item: T) => Step,
+  shownOrder?: readonly string[],
 ): readonly T[] => {
   const rankOf = (step: Step): number =>
     step.target.kind === 'instance' && isAwaitedLeader(cluster, step.target)
       ? AWAITED_LEADER_RANK
       : RANK[roleOf(cluster, step)];
-  const ranks = new Map(items.map((item) => [item, rankOf(stepOf(item))]));
-  const healthRank = (item: T): number => Number(isHealthyTarget(cluster, stepOf(item).target));
-  return items.toSorted((a, b) => (ranks.get(a) ?? 0) - (ranks.get(b) ?? 0) || healthRank(a) - healthRank(b));
+  const tieBreakers = ({ target, loss }: Step): readonly number[] =>
+    shownOrder
+      ? [shownOrder.indexOf(targetName(target))]
+      : [Number(isHealthyTarget(cluster, target)), lossRank(loss)];
+  return sortByScores(items, (item) =>
+    [rankOf(stepOf(item)), ...tieBreakers(stepOf(item))].map((rank) => -rank),
+  );
 };
 
 /** Explains the order, as in "what is already down first, the leader last"; empty if the order does not matter. */

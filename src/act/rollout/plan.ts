@@ -223,7 +223,7 @@ const planSteps = (input: RolloutInput, { gated }: Pick<RolloutPlan, 'gated'>): 
   // An ad hoc command runs everywhere at once, so its nodes keep the order of the inventory.
   const independentPlans = isAdHoc(input.customCommand)
     ? unorderedPlans
-    : inRolloutOrder(cluster, unorderedPlans, (plan) => plan);
+    : inRolloutOrder(cluster, unorderedPlans, (plan) => plan, input.shownOrder);
   const leftOut = skippedTargets(input, independentPlans, gated);
   // `leftOut` holds the target objects of these same plans, so they can be compared by reference.
   const includedPlans = independentPlans.filter(

@@ -73,8 +73,8 @@ export const textWriter = (options: ActionWriterOptions): ActionWriter => {
   const { verb, title, targets, ascii } = options;
   const width = Math.max(...targets.map((target) => targetName(target).length));
   const line = (text: string): string => printedLine(text, ascii);
-  const entryLine = ({ text, marker = 'none', indent = 0 }: Entry): string =>
-    `  ${markerSymbol(marker, ascii ? '+' : '✓').padEnd(2 + indent)}${line(text)}`;
+  const entryLine = ({ text, marker = 'none' }: Entry): string =>
+    `  ${markerSymbol(marker, ascii).padEnd(2)}${line(text)}`;
   const row = (atMs: number, target: string, phase: string, detail: string): string => {
     const time = formatClock(atMs, utcOffsetMinutes(atMs));
     return line(`${time}  ${target.padEnd(width)}  ${phase.padEnd(PHASE_WIDTH)}  ${detail}`);

@@ -11,9 +11,11 @@ const DAY_MS = 86_400_000;
 
 const remedyOf = (kind: ProbeFailureKind, target: CheckTarget): string => {
   const { node, service, serverName } = target;
+  // An entry point is no service, and has no log.
+  const logsCommand = `plasmatop logs ${service === ENTRY_POINT_SERVICE ? '-p err --since 10m' : `${service}@${node}`}`;
   switch (kind) {
     case 'refused':
-      return `nothing listens there; correct the address or "ports:", or read the log: plasmatop logs ${service}@${node}`;
+      return `nothing listens there; correct the address or "ports:", or read the log: ${logsCommand}`;
     case 'timeout':
     case 'unreachable':
       return 'check address, route and firewall between here and the node; if only ssh gets through, set "via: ssh"';
@@ -33,7 +35,7 @@ const remedyOf = (kind: ProbeFailureKind, target: CheckTarget): string => {
     case 'status':
     case 'body':
     case 'hung':
-      return `the service is not healthy: plasmatop logs ${service}@${node}`;
+      return `the service is not healthy: ${logsCommand}`;
     case 'protocol':
     case 'too-large':
     case 'no-tls':

@@ -19,7 +19,8 @@ import {
 } from '../../diagnose/reasons/cause-text.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
 import { sentenceWithCauseNote } from '../../diagnose/summary/headline.ts';
-import { type NewsEntry, newsOfSnapshot, newsWindowOf, topNews } from '../../history/what-is-new.ts';
+import type { NewsEntry } from '../../history/news-entry.ts';
+import { newsOfSnapshot, newsWindowOf, topNews } from '../../history/what-is-new.ts';
 import { actionCommand } from '../../model/actions/action-name.ts';
 import type { Cluster, Verdict } from '../../model/cluster.ts';
 import { isCheckedByDocker } from '../../model/containers.ts';

@@ -21,6 +21,7 @@ import {
 import { sortByScores } from '../../model/sort-by-scores.ts';
 import { formatAge } from '../../model/text/durations.ts';
 import { nodesPhrase } from '../../model/text/name-lists.ts';
+import { dependenciesOf } from '../../model/topology/graph.ts';
 import { isUp } from '../../model/unit-state.ts';
 import { unreadableLogOf } from '../blind-spots.ts';
 import { detectorOf } from '../detectors/list.ts';
@@ -30,7 +31,6 @@ import { diskUsageText } from '../follow-ups/disks.ts';
 import { usedUpDisks } from '../health/host-faults.ts';
 import { isFault } from '../rank.ts';
 import { isAgeUnknown } from '../reasons/cause-text.ts';
-import { withDependencies } from '../signals/dependencies.ts';
 import type { NodeError } from '../signals/log-errors.ts';
 import { contradictsHealth, logErrorsOf, mayBeNew } from '../signals/log-errors.ts';
 import { errorsOfPeersAbout, peerPortText } from '../signals/peers.ts';
@@ -124,15 +124,20 @@ const mayBeEffect = (cause: Finding): boolean =>
   detectorOf(cause).isTransient === true || cause.isUnexplained === true;
 
 /**
- * Names a log that cannot be read, while no reason is known. It belongs to a failing service, or to the nearest
+ * Names a log that cannot be read, while no reason is known. It belongs to a failing service, or to a direct
  * dependency if the fault may be an effect.
  */
 const unreadableLogText = (finding: Finding, cluster: Cluster): string | undefined => {
   if (finding.hasLoggedReason || !isFault(finding)) return undefined;
   const isSilentFailure =
     finding.reason?.kind === 'failed' && (finding.log ?? finding.obstacle) === undefined;
+  // A service further away is no more suspect than any other.
+  const neighbours = finding.services.flatMap((name) => [
+    name,
+    ...dependenciesOf(cluster.topology, name).map(({ service }) => service),
+  ]);
   const instances = finding.isUnexplained
-    ? withDependencies(finding, cluster).flatMap((name) => membersOf(cluster, name).slice(0, SAMPLE_NODES))
+    ? neighbours.flatMap((name) => membersOf(cluster, name).slice(0, SAMPLE_NODES))
     : instancesAmong(cluster, isSilentFailure ? finding.subjects : []);
   return instances.flatMap((instance) => unreadableLogOf(cluster, instance) ?? [])[0];
 };
@@ -241,6 +246,14 @@ export const evidenceOfHeadline = (cluster: Cluster): readonly Clue[] => {
         (label === 'unread' && !cluster.headline.isUnexplained);
   const error = reportsErrors ? clues.find(({ label }) => label === 'log') : undefined;
   return [error, clues.find(isAnswer)].filter((clue) => clue !== undefined);
+};
+
+/** The error that may explain a headline whose cause is not known, unless the header quotes one already. */
+export const unquotedErrorClue = (cluster: Cluster): Clue | undefined => {
+  const { isUnexplained, causes = [] } = cluster.headline;
+  const isQuoted =
+    causes.some(({ log }) => log) || evidenceOfHeadline(cluster).some(({ label }) => label === 'log');
+  return isUnexplained && !isQuoted ? headlineClues(cluster).find(({ label }) => label === 'log') : undefined;
 };
 
 /** Says why no step is known, in agreement with the header; undefined if a cause was found. */

@@ -155,7 +155,11 @@ const causeTexts = (
   const activeCauses = listedCauses.filter(
     (cause) => labelOf(cause, top) !== 'also' && !detectorOf(cause).isBetweenEpisodes && !cause.inMaintenance,
   );
-  const isUnexplained = activeCauses.length > 0 && activeCauses.every((cause) => claimOf(cause) !== 'cause');
+  // The sentence about a recovery names no fault whose cause could be unknown.
+  const isUnexplained =
+    !detectorOf(top).isRecovery &&
+    activeCauses.length > 0 &&
+    activeCauses.every((cause) => claimOf(cause) !== 'cause');
   return {
     cause: causeLine(namedCauses, parts.length - namedCauses.length),
     causeLabel: namedCauses[0]?.label,

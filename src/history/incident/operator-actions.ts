@@ -69,7 +69,8 @@ const endOf = (atMs: number | undefined, recordedOutcome = '', text = ''): Opera
 /** Returns the fields that name an action. `command` is a verb, or the name of a command from the configuration. */
 const describe = (command: string, object: string, targets: readonly string[] = [object]) => {
   const verb = isVerb(command) ? verbPhrase(command) : command;
-  return { description: `${verb} ${object}`, verb, targets };
+  // The name of a reboot begins with its verb.
+  return { description: object.startsWith(`${verb} `) ? object : `${verb} ${object}`, verb, targets };
 };
 
 const fromAudit = (entry: AuditEntry): OperatorAction => ({

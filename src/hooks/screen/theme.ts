@@ -47,6 +47,7 @@ export type Tone =
   | 'flag'
   | 'alarm'
   | 'past'
+  | 'environment'
   | 'cursor'
   | 'cursor-match'
   | 'column';
@@ -87,13 +88,13 @@ const UNICODE = {
   mark: '◆',
   /** Replaces the verdict's glyph in a row whose fault is acknowledged. */
   acknowledged: '○',
-  /** Mark what the selected service needs, and what needs it. */
-  needed: '▲',
-  dependant: '▼',
+  /** Point to the rows of a list that are hidden. */
+  above: '↑',
+  below: '↓',
+  match: '◆',
   rule: '─',
   dot: '·',
   caret: '▏',
-  check: '✓',
   spark: ['▁', '▂', '▃', '▄', '▅', '▆', '▇', '█'],
   sparkFailure: '✖',
   /** The area below a curve. Dots are quieter than blocks. */
@@ -101,7 +102,7 @@ const UNICODE = {
   /** The used and the free part of a bar. They do not touch the rows above and below. */
   meter: ['■', '·'],
   corners: ['┌', '┐', '└', '┘'] as readonly [string, string, string, string],
-  branch: { top: '┬', tee: '├', end: '└', down: '│', hard: '━', soft: '┄' },
+  branch: { tee: '├', end: '└', down: '│', hard: '━', soft: '┄' },
   arrow: '→',
   /** Points from a symptom back to its cause. */
   because: '←',
@@ -117,18 +118,18 @@ const ASCII: Symbols = {
   cursor: '*',
   mark: '=',
   acknowledged: '-',
-  needed: '^',
-  dependant: 'v',
+  above: '^',
+  below: 'v',
+  match: '*',
   rule: '-',
   dot: '.',
   caret: '_',
-  check: '+',
   spark: ['_', '_', '.', '.', '-', '-', '=', '#'],
   sparkFailure: 'X',
   area: ['.', ':'],
   meter: ['#', '.'],
   corners: ['+', '+', '+', '+'],
-  branch: { top: ',', tee: '|', end: '`', down: '|', hard: '=', soft: '-' },
+  branch: { tee: '|', end: '`', down: '|', hard: '=', soft: '-' },
   arrow: '->',
   because: '<-',
   into: '>',
@@ -156,6 +157,8 @@ const TONE_SPECS: Readonly<Record<Tone, ToneSpec>> = {
   flag: { bold: true },
   alarm: { hue: 'down', bold: true, inverse: true },
   past: { bannerColors: PAST },
+  // Red is kept for faults.
+  environment: { inverse: true, bold: true },
   cursor: { inverse: true },
   'cursor-match': { inverse: true, bold: true, underline: true },
   column: { muted: true },

@@ -89,7 +89,8 @@ const withoutSudo = (words: readonly string[]): readonly string[] => {
   return rest[0] === '-u' && /^[\w-]+$/u.test(rest[1] ?? '') ? rest.slice(2) : rest;
 };
 
-const QUOTED = /'[^']*'|"[^"$`\\]*"/gu;
+/** Within double quotes, the shell keeps a backslash unless it stands before one of these special characters. */
+const QUOTED = /'[^']*'|"(?:[^"$`\\]|\\[^"$`\\\n])*"/gu;
 const TOKEN = new RegExp(
   [
     ' *(?:(?<separator>\\|\\|?|&&|;)',

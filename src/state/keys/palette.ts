@@ -16,6 +16,7 @@ import { placedTargets } from '../../model/topology/targets.ts';
 import { customCommandByKey, customCommandTargets, customCommandTitle } from '../custom-commands.ts';
 import { oncePerState } from '../derived.ts';
 import type { AppEvent, PaletteChoice } from '../events.ts';
+import { jobSummariesOf } from '../job-summaries.ts';
 import { withUi } from '../outcome.ts';
 import { withDetailOf } from '../palette.ts';
 import { resolveShellNode, rowVerb } from '../resolve-target.ts';
@@ -156,6 +157,9 @@ const placeEntries = (state: AppState): readonly PaletteEntry[] => {
     ...state.topology.services.map(({ name }) => placeEntry(`service:${name}`, name, 'service')),
     ...entriesFor(targets.filter(({ kind }) => kind === 'node')),
     ...entriesFor(targets.filter(({ kind }) => kind !== 'node')),
+    ...jobSummariesOf(state.cluster).flatMap(({ id, name, service }) =>
+      service ? [] : placeEntry(id, name, 'job'),
+    ),
     // A level without a name has no row in the tree, so this is the way to its page.
     ...state.topology.levels
       .filter((level) => isUnnamedLevel(state.topology, level))

@@ -19,6 +19,8 @@ export type LogSubject = {
   readonly aroundMs?: number;
   /** Words of the line to select at `aroundMs`, because several lines may have that time. */
   readonly phrase?: string | undefined;
+  /** The paths of the HTTP checks, whose requests are hidden. Absent for a search, which hides nothing. */
+  readonly checkPaths?: readonly string[];
   /** The text that the nodes search their journals for. */
   readonly text?: string;
 };
@@ -52,7 +54,7 @@ export type LogsState = {
   /** Show only lines that match the search. */
   readonly onlyMatches: boolean;
   readonly olderMatches?: OlderMatches;
-  /** Show the lines as they were logged, and wrap them. */
+  /** Show all lines as they were logged, and wrap them. */
   readonly isRaw: boolean;
 };
 
@@ -75,7 +77,12 @@ export const logRows = (logs: LogsState): readonly LogRow[] =>
     priority: logs.priority,
     search: logs.search.text,
     isOnly: logs.onlyMatches,
+    checkPaths: logs.isRaw ? undefined : logs.subject.checkPaths,
   });
+
+/** The number of plasmatop's own requests that are hidden, although they pass the level and the search. */
+export const hiddenCheckCount = (logs: LogsState): number =>
+  logRows({ ...logs, isRaw: true }).length - logRows(logs).length;
 
 /** Returns the index in `logRows` just after the last visible row, like the end of a `slice`. */
 export const bottomRowIndex = (logs: LogsState): number => {

@@ -7,6 +7,7 @@ import { isNodeEvent } from '../../history/node-events.ts';
 import type { LogPart } from '../../logs/log-types.ts';
 import type { Action } from '../../model/action.ts';
 import { targetPhrase, targetShortName, unitLabel } from '../../model/actions/action-name.ts';
+import { isHttp } from '../../model/checks/kinds.ts';
 import { isContainer } from '../../model/containers.ts';
 import type { ClusterNode, NodeName } from '../../model/inventory.ts';
 import { parseResourceRef } from '../../model/resource-ref.ts';
@@ -79,6 +80,10 @@ const buildSubject = (
     skippedNodes,
     why,
     isOfRun: false,
+    // A proxy logs the checks of the services behind it, too.
+    checkPaths: state.topology.services.flatMap(({ checks }) =>
+      checks.filter(isHttp).map(({ path }) => path),
+    ),
   };
 };
 

@@ -1,7 +1,7 @@
 /** Divides the rows of a view between its list and the pane below. Pure. */
 
-import { isRepeatingLine } from '../../history/what-is-new.ts';
-import { newsOf } from '../rows.ts';
+import { isRepeatingLine } from '../../history/news-entry.ts';
+import { newsOf } from '../news.ts';
 import { type AppState, isOneHost, topFrame } from '../state.ts';
 import { hasNewsOfProblem } from './tabs.ts';
 

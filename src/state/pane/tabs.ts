@@ -10,8 +10,10 @@ import type { NodeName } from '../../model/inventory.ts';
 import { isSshUp } from '../../model/lookup.ts';
 import { hasProcesses, isUp } from '../../model/unit-state.ts';
 import { displayedCluster, oncePerState } from '../derived.ts';
+import { dueItemsOf } from '../due.ts';
+import { newsOf } from '../news.ts';
 import { withTopView } from '../outcome.ts';
-import { newsOf } from '../rows.ts';
+import { hasQuietHeader } from '../progress-banner.ts';
 import { shownHealthOf } from '../shown-health.ts';
 import type { AppState, Figures, PaneTab, ResourceId } from '../state.ts';
 import { isOneHost, topFrame } from '../state.ts';
@@ -85,9 +87,18 @@ const hasNews = (state: AppState): boolean => {
   );
 };
 
+/** Whether the day is quiet, so that the pane below the tree begins with what is due and what is new. */
+export const hasOverview = (state: AppState): boolean =>
+  topFrame(state.ui).view === 'tree' && hasQuietHeader(state);
+
+/** Whether the operator has neither selected a row nor filtered, so that the pane is about the whole cluster. */
+const isUntouched = ({ ui }: AppState): boolean => topFrame(ui).anchor === undefined && ui.filter.text === '';
+
 /** The pane's tabs. The list of what is new is about the whole cluster. */
 export const paneTabsOf = oncePerState((state): readonly PaneTab[] =>
-  hasNews(state) ? [NEWS_TAB, ...scopeTabsOf(state)] : scopeTabsOf(state),
+  hasNews(state) || (hasOverview(state) && dueItemsOf(state).length > 0)
+    ? [NEWS_TAB, ...scopeTabsOf(state)]
+    : scopeTabsOf(state),
 );
 
 /** Whether the cluster has a fault or an anomaly, and the list of what is new has entries for it. */
@@ -96,6 +107,7 @@ export const hasNewsOfProblem = (state: AppState): boolean => {
   const [first] = cluster.findings;
   return (
     first !== undefined &&
+    !hasQuietHeader(state) &&
     !isSideIssue(first, cluster) &&
     newsWindowOf(cluster) !== undefined &&
     hasNews(state)
@@ -109,6 +121,7 @@ const isExplainedByLog = ({ instances, wholeNodes }: PaneScope): boolean =>
 /** The default tab about the scope. That is never `processes`, as reading it costs the nodes time. */
 export const scopeTabOf = (state: AppState): PaneTab | undefined => {
   const tabs = paneTabsOf(state);
+  if (hasOverview(state) && isUntouched(state) && tabs.includes('graphs')) return 'graphs';
   if (isExplainedByLog(paneScopeOf(state)) && tabs.includes('log')) return 'log';
   return tabs.find((tab) => tab !== 'processes' && tab !== NEWS_TAB);
 };
@@ -118,8 +131,8 @@ export const scopeTabOf = (state: AppState): PaneTab | undefined => {
  * the operator selects a row.
  */
 export const openTabOf = (state: AppState): PaneTab | undefined => {
-  const { tab: chosenTab, anchor } = topFrame(state.ui);
-  const prefersNews = (anchor === undefined && state.ui.filter.text === '') || hasNewsOfProblem(state);
+  const { tab: chosenTab } = topFrame(state.ui);
+  const prefersNews = isUntouched(state) || hasNewsOfProblem(state);
   const preferredTabs = [chosenTab, prefersNews ? NEWS_TAB : undefined] as const;
   return preferredTabs.find((tab) => tab && paneTabsOf(state).includes(tab)) ?? scopeTabOf(state);
 };
@@ -132,10 +145,10 @@ export const openNextTab = (state: AppState, step: 1 | -1): AppState => {
 
 /** Opens the tab of the graphs or, if they are on the screen already, switches them to their next span. */
 export const openGraphsOrNextSpan = (state: AppState): AppState => {
-  const isHidden = topFrame(state.ui).view !== 'detail' && openTabOf(state) !== 'graphs';
-  return isHidden && paneTabsOf(state).includes('graphs')
-    ? withTopView(state, { tab: 'graphs' })
-    : withNextGraphSpan(state);
+  const { view, tab } = topFrame(state.ui);
+  if (view === 'detail' || !paneTabsOf(state).includes('graphs')) return withNextGraphSpan(state);
+  const opened = withTopView(state, { tab: 'graphs' });
+  return (tab ?? scopeTabOf(state)) === 'graphs' ? withNextGraphSpan(opened) : opened;
 };
 
 /** The nodes whose processes the open page or the pane lists. */

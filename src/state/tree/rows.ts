@@ -34,8 +34,8 @@ import { type Filter, filterOf } from './filter.ts';
 import { isFindingAbout, jobOfService, unwatchedJobs } from './job-rows.ts';
 import { nextJumpTarget } from './jump-targets.ts';
 
-/** One column of a tree's guide lines, left to right: `├─`, `└─`, `│`, nothing, `┬─` or `──`. */
-export type Guide = 'tee' | 'corner' | 'line' | 'blank' | 'first' | 'only';
+/** One column of a tree's guide lines, left to right: `├─`, `└─`, `│` or nothing. */
+export type Guide = 'tee' | 'corner' | 'line' | 'blank';
 
 type RowCommon = {
   /** Does not change with the cluster's state: `level:1`, `service:chainfire`, `instance:chainfire@node01`. */
@@ -58,6 +58,8 @@ export type TreeRow =
       readonly instances: readonly InstanceState[];
       /** Dependency mode: the kind of its dependency on the parent; absent at a root, or if the parent is hidden. */
       readonly edge?: Dependency['by'];
+      /** The service is the first of a level that has no heading. */
+      readonly beginsLevel?: boolean;
       /** Set if the service is the job of a timer. */
       readonly job?: JobSummary | undefined;
     })
@@ -369,17 +371,20 @@ export const isUnnamedLevel = (
   { number, title }: Pick<LevelState, 'number' | 'title'>,
 ): boolean => number !== SYSTEM_LEVEL && (title === '' || isDiscovered === true);
 
-/** Removes the headings of unnamed levels. The guide line of such a level begins at its first service instead. */
-const withoutUnnamedHeadings = (rows: readonly TreeRow[], topology: Topology): readonly TreeRow[] => {
-  const isUnnamed = (row: TreeRow | undefined): boolean =>
-    row?.kind === 'level' && isUnnamedLevel(topology, row.level);
-  return rows.flatMap((row, index): TreeRow | [] => {
-    if (isUnnamed(row)) return [];
-    return isUnnamed(rows[index - 1])
-      ? { ...row, prefix: [row.prefix[0] === 'corner' ? 'only' : 'first'] }
-      : row;
+/**
+ * Lists the rows of the levels. An unnamed one has neither a heading nor guide lines. Discovered levels begin with the
+ * highest, which users call.
+ */
+const levelRows = (branches: readonly Branch[], topology: Topology): readonly TreeRow[] =>
+  (topology.isDiscovered ? branches.toReversed() : branches).flatMap((branch) => {
+    const rows = flatten([branch], 'levels');
+    if (branch.row.kind !== 'level' || !isUnnamedLevel(topology, branch.row.level)) return rows;
+    return rows.slice(1).map((row, index) => ({
+      ...row,
+      prefix: row.prefix.slice(1),
+      ...(index === 0 && { beginsLevel: true }),
+    }));
   });
-};
 
 /** All rows of the home view, top to bottom. Row ids are unique and do not depend on verdicts. */
 export const treeRows = (input: TreeInput): readonly TreeRow[] => {
@@ -404,7 +409,7 @@ export const treeRows = (input: TreeInput): readonly TreeRow[] => {
     row.kind === 'level' && row.level.number === SYSTEM_LEVEL ? 'system' : 'main',
   );
   const nested = [
-    ...withoutUnnamedHeadings(flatten(main, input.mode), input.cluster.topology),
+    ...(input.mode === 'levels' ? levelRows(main, input.cluster.topology) : flatten(main, input.mode)),
     ...flatten([...jobsSection(layout, jobs), ...system], 'levels'),
   ];
   // A step whose service has no row stands at the end.

@@ -1,11 +1,12 @@
 /**
  * Builds the lines of the confirmation: the effect on users and quorums, every warning, the order of the steps
- * and the commands. The console and the command line show the same lines. A `Plan` is one action on one target, and a
+ * and the commands. The command line prints them all, and the console first shows a summary. A `Plan` is one action on one target, and a
  * `RolloutPlan` has such a plan for each of its steps. An entry's label names its kind, and is not shown. An entry
  * with an empty label continues the one above it.
  */
 
 import { evidenceTexts, unprovedTexts } from '../../act/plan/change-text.ts';
+import { UNKNOWN_EFFECT } from '../../act/plan/changes.ts';
 import { stopsNoRunningUnit } from '../../act/plan/conflicts.ts';
 import { filesChangedSinceStart } from '../../act/plan/hazards.ts';
 import { notCheckedText } from '../../act/plan/not-checked.ts';
@@ -14,19 +15,21 @@ import { concurrentActionTexts } from '../../act/plan/risk.ts';
 import { hasPrimary } from '../../act/plan/rollout-text.ts';
 import { resumesRestart } from '../../act/plan/stuck-stops.ts';
 import { concurrentLeadersOf } from '../../diagnose/health/split.ts';
+import { effectSentences } from '../../diagnose/impact/user-impact.ts';
 import { leadersLabel } from '../../diagnose/reasons/group-text.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
 import { saferActionText, saferRolloutText } from '../../diagnose/steps/alternatives.ts';
 import { skippedText, startLimitWarning, startWarning } from '../../diagnose/steps/start-warnings.ts';
 import { combinedImpact, knownImpact } from '../../diagnose/what-if/sentence.ts';
 import type { Tone } from '../../hooks/screen/theme.ts';
-import type { Plan, QuorumForecast } from '../../model/action.ts';
+import type { Harm, Plan, QuorumForecast } from '../../model/action.ts';
 import { actionName, pendingJobText, unitLabel } from '../../model/actions/action-name.ts';
 import { isAdHoc } from '../../model/actions/custom-command.ts';
 import { polkitWarning } from '../../model/actions/permissions.ts';
 import { singlePlanOf } from '../../model/actions/rollouts.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import type { Cluster, ClusterFacts, QuorumState } from '../../model/cluster.ts';
+import { groupsOf } from '../../model/collections.ts';
 import { instanceAt } from '../../model/lookup.ts';
 import type { RolloutPlan } from '../../model/rollout.ts';
 import { listNodes, nodeRanges } from '../../model/text/name-lists.ts';
@@ -39,12 +42,14 @@ import { ONLY_TARGET } from '../../state/resolve-target.ts';
 import { roleText } from '../../state/roles.ts';
 import type { ActionDialog, AppState } from '../../state/state.ts';
 import { bootTone } from '../first-boot/boot-labels.ts';
+import { consequenceEntries } from './consequence.ts';
 import { type Detail, type Entry, labelledEntries, optionalEntry } from './entry.ts';
 import { erasedFileEntries } from './erased-file-entries.ts';
 import { oneShotEntries } from './one-shot-entries.ts';
 import { preparationEntries } from './preparation-entries.ts';
 import { propagationEntries } from './propagation-entries.ts';
-import { orderEntries, paceEntries, selectedStepEntries } from './rollout-entries.ts';
+import { paceEntries, scopeEntries, selectedStepEntries } from './rollout-entries.ts';
+import { stepTableEntries } from './step-table.ts';
 import { adHocEntries, patchEntries, runEntries } from './typed-command-entries.ts';
 
 type PlanDialog = Pick<
@@ -195,33 +200,32 @@ const quorumEntries = (plan: RolloutPlan, cluster: Cluster): readonly Entry[] =>
   return [...forecasts, ...multipleLeaderEntries(plan.quorum, cluster)];
 };
 
-/** True if unwatched members may or may not keep the quorum. No loss is forecast then, but one is possible. */
-const isQuorumAtStake = ({ risk, quorum }: Pick<Plan, 'risk' | 'quorum'>): boolean =>
-  (risk?.kind === 'quorum' || risk?.kind === 'unknown-votes') &&
-  quorum.every(({ now, needed }) => now >= needed);
-
 /** These sentences of a forecast say themselves that they are no facts. */
 const UNCERTAIN_IMPACT = /^(?:This may mean|Not known):/u;
 
-/** Describes the impact on users. "No impact" needs a healthy cluster with described capabilities, and no risk. */
-const userImpactEntries = (plan: RolloutPlan, cluster: Cluster): readonly Entry[] => {
-  if (knownImpact(plan.users).length > 0) {
-    const text = combinedImpact(plan.users).join(' ');
-    // The topology describes an effect in the present tense, which alone would read as the present state.
-    const staysDown = plan.steps.some(
-      (step) => verbs[step.plan.verb].leavesDown && !resumesRestart(step.plan),
-    );
-    const duration = staysDown ? 'lasting' : 'temporary';
-    const opening = UNCERTAIN_IMPACT.test(text) ? '' : `The ${duration} effect would be: `;
-    return optionalEntry('users', `${opening}${text}`, 'flag');
-  }
-  if (isQuorumAtStake(plan))
-    return optionalEntry('users', 'The impact is not known, because the quorum may be lost.', 'flag');
-  // The lines about a drain say what happens to the requests.
-  const hasDrainLines = plan.steps.some((step) => step.plan.drains ?? step.plan.undrained);
-  const isSure =
-    isRoutine(plan) && plan.users.length === 0 && cluster.verdict === 'ok' && cluster.capabilities.length > 0;
-  return optionalEntry('users', isSure && !hasDrainLines ? 'No impact is expected.' : undefined, 'ok');
+const forecastText = ({ users, steps }: Pick<RolloutPlan, 'users' | 'steps'>): string => {
+  const text = combinedImpact(users).join(' ');
+  // The topology describes an effect in the present tense, which alone would read as the present state.
+  const staysDown = steps.some(({ plan }) => verbs[plan.verb].leavesDown && !resumesRestart(plan));
+  return UNCERTAIN_IMPACT.test(text)
+    ? text
+    : `The ${staysDown ? 'lasting' : 'temporary'} effect would be: ${text}`;
+};
+
+/** Gives the whole forecast for users, of which the consequence has only the worst. Steps with the same one share it. */
+const userImpactEntries = (plan: RolloutPlan): readonly Entry[] => {
+  const groups = plan.gated ? groupsOf(plan.steps, (step) => step.plan.users.join()) : [];
+  const forecasts =
+    groups.length > 1 ? groups.map((steps) => ({ steps, users: steps[0].plan.users })) : [plan];
+  const { text: title = '', isGuess } = singlePlanOf(plan)?.loss ?? {};
+  const [consequence] = effectSentences([{ title, isGuess }]);
+  const texts = forecasts
+    .filter(({ users }) => knownImpact(users).some((sentence) => sentence !== consequence))
+    .map((forecast) => {
+      const nodes = nodeRanges(forecast.steps.map((step) => step.plan.target.node));
+      return `${forecasts.length > 1 ? `On ${nodes}: ` : ''}${forecastText(forecast)}`;
+    });
+  return labelledEntries('users', texts, 'flag');
 };
 
 /**
@@ -238,8 +242,8 @@ const unknownImpactEntries = (plan: RolloutPlan, cluster: Cluster, detail: Detai
 
 /** Why the plan may not run, or else what has happened to it while the dialog was open. */
 const refusalOrUpdateEntries = ({ plan, update, pastRefusal }: PlanDialog): readonly Entry[] => {
-  if (update === undefined || plan.refusals.length > 0)
-    return labelledEntries('refused', plan.refusals, 'down');
+  if (plan.refusals.length > 0) return labelledEntries('refused', plan.refusals, 'down');
+  if (update === undefined) return [];
   return update === 'changed'
     ? optionalEntry('updated', 'The plan has changed. Read it again, and press enter.', 'flag')
     : optionalEntry('allowed', `The action can run now. A moment ago it was refused: ${pastRefusal}`, 'ok');
@@ -286,7 +290,7 @@ const delayEntries = (plan: Plan, facts: ClusterFacts): readonly Entry[] => {
 /** Returns a line for each unit, such as "/etc/haproxy/haproxy.cfg is newer than the running process on node01". */
 const changedFileTexts = (plans: readonly Plan[], cluster: Cluster): readonly string[] => {
   const changedFiles = plans.flatMap(({ changes, target: { node } }) =>
-    filesChangedSinceStart(cluster, changes).map((files) => ({ ...files, node })),
+    filesChangedSinceStart(cluster, changes, 'isUnloaded').map((files) => ({ ...files, node })),
   );
   const lines = [...Map.groupBy(changedFiles, ({ unit }) => unit).values()].map((group) => {
     const [first, ...otherPaths] = new Set(group.flatMap(({ paths }) => paths));
@@ -302,8 +306,27 @@ export const warningEntries = (plans: readonly Plan[], cluster: Cluster): readon
   ...labelledEntries('changed', changedFileTexts(plans, cluster), 'degraded'),
 ];
 
-const hazardEntries = (plans: readonly Plan[]): readonly Entry[] =>
-  labelledEntries('hazard', [...new Set(plans.flatMap(({ hazards = [] }) => hazards))], 'flag');
+const HAZARD_LABELS: Readonly<Record<Harm, string>> = {
+  data: 'data hazard',
+  outage: 'outage hazard',
+  other: 'hazard',
+};
+
+/** Returns each hazard once, the gravest first. */
+const hazardEntries = (plans: readonly Plan[]): readonly Entry[] => {
+  const harmOf = new Map(
+    plans.flatMap(({ hazards = [], harms = [] }) =>
+      hazards.map((text, index) => [text, harms[index] ?? 'other']),
+    ),
+  );
+  return Object.entries(HAZARD_LABELS).flatMap(([harm, label]) =>
+    labelledEntries(
+      label,
+      [...harmOf.keys()].filter((text) => harmOf.get(text) === harm),
+      'flag',
+    ),
+  );
+};
 
 const uncheckedEntries = ({ uncheckedNodes }: RolloutPlan): readonly Entry[] =>
   optionalEntry(
@@ -313,13 +336,16 @@ const uncheckedEntries = ({ uncheckedNodes }: RolloutPlan): readonly Entry[] =>
     'flag',
   );
 
-/** Returns the entries, the most important first, and the commands last. */
-export const planEntries = (dialog: PlanDialog, state: AppState, detail: Detail): readonly Entry[] => {
+/** Returns all that follows the consequence for users. */
+const detailEntries = (dialog: PlanDialog, state: AppState, detail: Detail): readonly Entry[] => {
   const { plan, recent = [] } = dialog;
   const targetNote = dialog.targetNote === ONLY_TARGET ? undefined : dialog.targetNote;
   const plans = plan.steps.map((step) => step.plan);
   if (isAdHoc(plan.customCommand))
-    return [...refusalOrUpdateEntries(dialog), ...hazardEntries(plans), ...adHocEntries(plan, detail)];
+    return [
+      ...hazardEntries(plans).filter(({ text }) => text !== UNKNOWN_EFFECT),
+      ...adHocEntries(plan, detail),
+    ];
   const { cluster, facts } = state;
   const isBrief = detail === 'brief';
   const singlePlan = singlePlanOf(plan);
@@ -328,11 +354,11 @@ export const planEntries = (dialog: PlanDialog, state: AppState, detail: Detail)
     ? saferActionText(singlePlan, cluster)
     : saferRolloutText(plans, cluster);
   return [
-    ...refusalOrUpdateEntries(dialog),
+    ...stepTableEntries(plan, cluster),
     ...patchEntries(plan),
     ...uncheckedEntries(plan),
     ...optionalEntry('retry', retryWarning(cluster, plans), 'flag'),
-    ...(interrupts ? userImpactEntries(plan, cluster) : []),
+    ...(interrupts ? userImpactEntries(plan) : []),
     ...hazardEntries(plans),
     ...erasedFileEntries(plans, cluster, detail),
     ...labelledEntries(
@@ -351,12 +377,9 @@ export const planEntries = (dialog: PlanDialog, state: AppState, detail: Detail)
     ...(singlePlan ? delayEntries(singlePlan, facts) : []),
     ...optionalEntry('limit', startLimitWarning(plans, facts, cluster.atMs), 'degraded'),
     // Two operators who repair the same thing at once disturb each other.
-    ...labelledEntries(
-      'recent',
-      [...new Set([...concurrentActionTexts(plans, cluster.atMs), ...recent])].slice(0, 2),
-      'degraded',
-    ),
-    ...(singlePlan ? [] : orderEntries(plan, cluster, detail)),
+    ...labelledEntries('concurrent', concurrentActionTexts(plans, cluster.atMs), 'degraded'),
+    ...labelledEntries('recent', recent, 'plain'),
+    ...(singlePlan ? [] : scopeEntries(plan, cluster, detail)),
     ...optionalEntry('safer', plan.verb === 'fix' ? undefined : saferAlternative, 'degraded'),
     ...propagationEntries(plan, state.topology, detail),
     ...labelledEntries('also', [...new Set(plans.flatMap(({ effects = [] }) => effects))], 'degraded'),
@@ -369,4 +392,11 @@ export const planEntries = (dialog: PlanDialog, state: AppState, detail: Detail)
     ...runEntries(plan, detail),
     ...selectedStepEntries(plan, dialog.selectedStep, cluster.topology),
   ];
+};
+
+/** Returns the entries, the most important first, and the commands last. */
+export const planEntries = (dialog: PlanDialog, state: AppState, detail: Detail): readonly Entry[] => {
+  const consequence = consequenceEntries(dialog.plan, state.cluster);
+  const details = detailEntries(dialog, state, detail).filter(({ text }) => text !== consequence[0]?.text);
+  return [...refusalOrUpdateEntries(dialog), ...consequence, ...details];
 };

@@ -27,14 +27,17 @@ export const Title = ({ dialog, columns }: { readonly dialog: Dialog; readonly c
   );
 };
 
-const EntryRow = ({ label, text, tone, marker, indent = 0, labelColumns }: Entry & Labelled) => {
-  const { symbols } = useTheme();
+const EntryRow = ({ label, text, tone, marker, labelColumns }: Entry & Labelled) => {
+  const { ascii } = useTheme();
+  const markerTone = marker === 'danger' ? 'down' : tone;
+  // The marker alone has the colour of a check or a warning.
+  const isColoured = tone === 'ok' || tone === 'degraded';
   return (
     <Row>
-      <Cell tone={marker ? tone : 'faint'} width={labelColumns + indent}>
-        {marker ? markerSymbol(marker, symbols.check) : label}
+      <Cell tone={marker ? markerTone : 'faint'} width={labelColumns}>
+        {marker ? markerSymbol(marker, ascii) : label}
       </Cell>
-      <Label tone={marker && tone === 'ok' ? 'plain' : tone}>{text}</Label>
+      <Label tone={marker && isColoured ? 'plain' : tone}>{text}</Label>
     </Row>
   );
 };
@@ -49,15 +52,11 @@ const Reason = ({ text, given, labelColumns }: ReasonInput & Labelled) => (
   </Row>
 );
 
-const NameInput = ({ name, typed, instruction, riskInline, riskAbove }: NamePrompt) => (
-  <>
-    {riskAbove.length > 0 && <Cell tone="strong">{riskAbove.join('\n')}</Cell>}
-    <Row gap={1}>
-      {riskInline !== '' && <Cell tone="strong">{riskInline}</Cell>}
-      <Cell>{instruction}</Cell>
-      <TextInput tone={typed === name ? 'strong' : 'plain'}>{typed}</TextInput>
-    </Row>
-  </>
+const NameInput = ({ name, typed, instruction }: NamePrompt) => (
+  <Row gap={1}>
+    <Cell>{instruction}</Cell>
+    <TextInput tone={typed === name ? 'strong' : 'plain'}>{typed}</TextInput>
+  </Row>
 );
 
 type PromptRowsProps = Labelled & { readonly reason: ReasonInput | undefined; readonly prompt: Prompt };
@@ -68,6 +67,9 @@ export const PromptRows = ({ reason, prompt, labelColumns }: PromptRowsProps) =>
     {prompt.kind === 'reason' && <Label tone="faint">A reason is required; the audit keeps it.</Label>}
     {prompt.kind === 'maintenance' && <Label tone="faint">Nothing is sent to a node.</Label>}
     {prompt.kind === 'refused' && <Label tone="down">It cannot run now.</Label>}
+    {prompt.kind === 'confirmed' && (
+      <Label tone="key">Confirmed. It runs as soon as the nodes are checked.</Label>
+    )}
     {prompt.kind === 'name' && <NameInput {...prompt} />}
   </Stack>
 );
@@ -77,9 +79,9 @@ export const Confirm = ({ dialog }: { readonly dialog: Dialog }) => {
   const moreKey = useKeyLabel('dialog-more') ?? '';
   const viewport = useViewport();
   const confirmation = confirmationFor(useAppState(), dialog, viewport, moreKey);
-  const { columns, labelColumns, height, rows, prompt, unreadable } = confirmation;
+  const { columns, labelColumns, height, rows, prompt, moreTitle, unreadable } = confirmation;
   useUnreadable(unreadable);
-  const { ascii, styles, glyph } = useTheme();
+  const { ascii, styles } = useTheme();
   const isDangerous =
     dialog.kind === 'confirm' && dialog.plan.confirmationText !== undefined && prompt.kind !== 'refused';
   const dangerBorder = {
@@ -90,7 +92,6 @@ export const Confirm = ({ dialog }: { readonly dialog: Dialog }) => {
   const title = (
     <Label>
       {' '}
-      {isDangerous && <Label tone="down">{glyph('down')} </Label>}
       <Title dialog={dialog} columns={columns} />{' '}
     </Label>
   );
@@ -113,7 +114,7 @@ export const Confirm = ({ dialog }: { readonly dialog: Dialog }) => {
       <Row position="absolute" bottom={-1} left={1}>
         <Label>
           {' '}
-          <Keys columns={columns - 2} />{' '}
+          <Keys columns={columns - 2} titles={{ 'dialog-full': moreTitle }} />{' '}
         </Label>
       </Row>
     </Panel>

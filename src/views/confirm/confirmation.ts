@@ -7,11 +7,13 @@ import { riskSentence, typeInstruction } from '../../act/plan/risk.ts';
 import { rolloutTitle } from '../../act/plan/rollout-text.ts';
 import type { Size } from '../../hooks/screen/layout.ts';
 import { maintenanceNames } from '../../model/maintenance-windows.ts';
+import type { RolloutPlan } from '../../model/rollout.ts';
 import { formatAge } from '../../model/text/durations.ts';
 import { plural } from '../../model/text/phrases.ts';
 import { awaitedInput } from '../../state/dialog.ts';
 import { maintenanceRequest } from '../../state/maintenance.ts';
 import type {
+  ActionDialog,
   AppState,
   Dialog,
   MaintenanceDialog,
@@ -19,10 +21,11 @@ import type {
   ShellDialog,
 } from '../../state/state.ts';
 import { planningState } from '../../state/unit-preview.ts';
-import { width, wrap } from '../text.ts';
+import { wrap } from '../text.ts';
 import { planEntries } from './confirm-entries.ts';
 import { type Detail, type Entry, labelledEntries, optionalEntry } from './entry.ts';
 import { asSentences } from './sentences.ts';
+import { summaryOf } from './summary.ts';
 
 /** Divides rows into the `foot`, which stands on every page, and the `body`, of which a page has `pageRows`. */
 const splitForPaging = (rows: readonly Entry[], pinnedRows: number, space: number) => {
@@ -59,39 +62,26 @@ export type NamePrompt = {
   readonly name: string;
   readonly typed: string;
   readonly instruction: string;
-  /** The risk that requires a name. It is shown beside the instruction if it fits there, and otherwise above it. */
-  readonly riskInline: string;
-  readonly riskAbove: readonly string[];
 };
 
-export type Prompt = NamePrompt | { readonly kind: 'reason' | 'maintenance' | 'refused' | 'yes-or-no' };
+export type Prompt =
+  NamePrompt | { readonly kind: 'reason' | 'maintenance' | 'refused' | 'confirmed' | 'yes-or-no' };
 
-export const promptFor = (dialog: Dialog, columns: number): Prompt => {
+export const promptFor = (dialog: Dialog): Prompt => {
   if (dialog.kind === 'maintenance') return { kind: 'maintenance' };
   if (awaitedInput(dialog) === 'reason') return { kind: 'reason' };
   if (dialog.kind !== 'confirm') return { kind: 'yes-or-no' };
-  const { refusals, confirmationText: name, risk } = dialog.plan;
+  const { refusals, confirmationText: name } = dialog.plan;
   if (refusals.length > 0) return { kind: 'refused' };
-  if (name === undefined || awaitedInput(dialog) === 'review') return { kind: 'yes-or-no' };
-  const instruction = typeInstruction(name);
-  // For these risks, the lines above give the reason itself.
-  const isExplained = risk?.kind === 'hazard' || risk?.kind === 'unproved';
-  const sentence = isExplained ? '' : riskSentence(dialog.plan);
-  // The caret needs a column, too.
-  const fitsInline = sentence === '' || width(`${sentence} ${instruction} ${name}`) < columns;
-  return {
-    kind: 'name',
-    name,
-    typed: dialog.typed,
-    instruction,
-    riskInline: fitsInline ? sentence : '',
-    riskAbove: fitsInline ? [] : wrap(sentence, columns),
-  };
+  if (awaitedInput(dialog) === 'review') return { kind: 'yes-or-no' };
+  if (dialog.hasEarlyYes) return { kind: 'confirmed' };
+  return name === undefined
+    ? { kind: 'yes-or-no' }
+    : { kind: 'name', name, typed: dialog.typed, instruction: typeInstruction(name) };
 };
 
-const promptHeight = (prompt: Prompt): number =>
-  prompt.kind === 'name' ? prompt.riskAbove.length + 1 : Number(prompt.kind !== 'yes-or-no');
-
+/** The rows of a summary with its prompt. With the border, the dialog has twelve lines. */
+const SUMMARY_ROWS = 10;
 /** Longer lines are hard to read. */
 const MAX_COLUMNS = 104;
 /** The space that the panel's border and margins take. */
@@ -150,10 +140,13 @@ const shellEntries = ({ node, edit }: ShellDialog): readonly Entry[] =>
         ...optionalEntry('afterwards', 'systemd reads the file, and you are asked about a restart'),
       ];
 
+const isOneAtATime = ({ verb, gated, batch, steps }: RolloutPlan): boolean =>
+  verb !== 'fix' && gated && batch === 1 && steps.length > 1;
+
 export const dialogTitle = (dialog: Dialog): string => {
   switch (dialog.kind) {
     case 'confirm':
-      return rolloutTitle(dialog.plan);
+      return `${rolloutTitle(dialog.plan)}${isOneAtATime(dialog.plan) ? ', one at a time' : ''}`;
     case 'shell':
       return dialog.edit
         ? `Edit the unit of ${dialog.edit.service} on ${dialog.node}`
@@ -165,11 +158,32 @@ export const dialogTitle = (dialog: Dialog): string => {
   }
 };
 
+/** Adds the risk that requires a name after the consequence, unless another line describes it. */
+const withRisk = (entries: readonly Entry[], plan: RolloutPlan): readonly Entry[] => {
+  const { risk, quorum } = plan;
+  const sentence = riskSentence(plan);
+  const index = entries.findIndex(({ label }) => label === 'consequence');
+  const breaksQuorum =
+    risk?.kind === 'quorum' && quorum.some(({ breaks, now, needed }) => breaks && now >= needed);
+  const isDescribed =
+    breaksQuorum ||
+    ['hazard', 'unproved', 'capability', 'last-instance'].includes(risk?.kind ?? '') ||
+    (entries[index]?.text.includes(sentence) ?? true);
+  const end =
+    Math.max(
+      index,
+      entries.findLastIndex(({ label }) => label === 'order'),
+    ) + 1;
+  return isDescribed ? entries : entries.toSpliced(end, 0, { label: 'risk', text: sentence, tone: 'flag' });
+};
+
 export const dialogEntries = (state: AppState, dialog: Dialog, detail: Detail): readonly Entry[] => {
   const warnings = optionalEntry('warning', dialog.warning, 'down');
   switch (dialog.kind) {
     case 'confirm':
-      return asSentences(planEntries(dialog, planningState(state, dialog.plan), detail));
+      return asSentences(
+        withRisk(planEntries(dialog, planningState(state, dialog.plan), detail), dialog.plan),
+      );
     case 'shell':
       return [...warnings, ...shellEntries(dialog)];
     case 'maintenance':
@@ -180,9 +194,9 @@ export const dialogEntries = (state: AppState, dialog: Dialog, detail: Detail): 
 };
 
 /** The entry as entries of one row each. */
-const wrapEntry = ({ label, text, tone, marker, indent = 0 }: Entry, columns: number): readonly Entry[] =>
-  labelledEntries(label, wrap(text, columns - indent), tone).map((row, index) =>
-    marker === undefined ? row : { ...row, indent, marker: index === 0 ? marker : 'none' },
+const wrapEntry = ({ label, text, tone, marker }: Entry, columns: number): readonly Entry[] =>
+  labelledEntries(label, wrap(text, columns), tone).map((row, index) =>
+    marker === undefined ? row : { ...row, marker: index === 0 ? marker : 'none' },
   );
 
 /** The labels of the entries that must be read before a yes. The empty label continues the entry above it. */
@@ -191,8 +205,14 @@ const WARNING_LABELS = [
   'refused',
   'allowed',
   'updated',
+  'consequence',
+  'order',
+  'risk',
+  'patch',
   'unchecked',
   'users',
+  'data hazard',
+  'outage hazard',
   'hazard',
   'not proved',
   'quorum',
@@ -221,9 +241,36 @@ const moveCommandsUp = (entries: readonly Entry[]): readonly Entry[] => {
       ];
 };
 
-const displayedEntries = (state: AppState, dialog: Dialog, isInFull: boolean): readonly Entry[] => {
-  const entries = dialogEntries(state, dialog, isInFull ? 'full' : 'brief');
-  return isInFull ? moveCommandsUp(entries) : entries;
+/** The width of a marker with the gap after it. */
+const MARKER_COLUMNS = 2;
+
+type Content = { readonly entries: readonly Entry[]; readonly moreTitle?: string };
+
+/** Returns the brief entries. If the plan has changed, its new warnings are marked, so that the summary shows them. */
+const briefEntries = (state: AppState, dialog: ActionDialog): readonly Entry[] => {
+  const entries = dialogEntries(state, dialog, 'brief');
+  if (dialog.update !== 'changed' || dialog.reviewedPlan === undefined) return entries;
+  const readTexts = new Set(
+    dialogEntries(state, { ...dialog, plan: dialog.reviewedPlan }, 'brief').map(({ text }) => text),
+  );
+  return entries.map((entry) =>
+    entry.marker === 'warning' && !readTexts.has(entry.text)
+      ? { ...entry, text: `New: ${entry.text}`, isNew: true }
+      : entry,
+  );
+};
+
+/** Returns the entries for a space of this size, and for a summary the count of what it leaves out. */
+const contentOf = (state: AppState, dialog: Dialog, { columns, rows }: Size): Content => {
+  const allEntries = dialogEntries(state, dialog, 'full');
+  if (dialog.kind !== 'confirm') return { entries: allEntries };
+  if (dialog.isInFull) return { entries: moveCommandsUp(allEntries) };
+  const { cluster } = planningState(state, dialog.plan);
+  const space = { columns: columns - MARKER_COLUMNS, rows };
+  const { entries, hiddenWarnings } = summaryOf(briefEntries(state, dialog), dialog.plan, cluster, space);
+  const hiddenCount = allEntries.length - entries.filter(({ text }) => text !== '').length;
+  if (hiddenWarnings > 0) return { entries, moreTitle: plural(hiddenWarnings, 'more warning') };
+  return hiddenCount > 0 ? { entries, moreTitle: plural(hiddenCount, 'more detail') } : { entries };
 };
 
 type Confirmation = {
@@ -234,20 +281,23 @@ type Confirmation = {
   /** The number of rows for the entries, which is the same on every page. */
   readonly height: number;
   readonly prompt: Prompt;
+  /** Says what the key for the details shows: "2 more warnings". */
+  readonly moreTitle: string | undefined;
   /** Why no yes may be accepted: a warning or the command is on a page that was not reached yet. */
   readonly unreadable: string | undefined;
 };
 
-/** True if the pages up to `page` contain the warnings and the command, which the operator must read before a yes. */
+/** True if the pages up to `page` contain the whole summary, or else the warnings and the command. */
 const hasReachedEssentialRows = (
   rows: readonly Entry[],
   pinnedRows: number,
   space: number,
-  page: number,
+  { page, isInFull }: { readonly page: number; readonly isInFull: boolean },
 ): boolean => {
   const { body, foot, pageRows } = splitForPaging(rows, pinnedRows, space);
   // A command that cannot be repeated on every page is on the last one.
-  const essentialRows = foot.length < pinnedRows ? rows.length : Math.min(body.length, warningsEnd(rows));
+  const summaryRows = foot.length < pinnedRows ? rows.length : body.length;
+  const essentialRows = isInFull ? warningsEnd(rows) : summaryRows;
   return rows.length <= space || (Math.max(0, page) + 1) * pageRows >= essentialRows;
 };
 
@@ -259,19 +309,32 @@ export const confirmationFor = (
   moreKey: string,
 ): Confirmation => {
   const columns = Math.min(size.columns, MAX_COLUMNS) - PANEL_FRAME.columns;
-  const prompt = promptFor(dialog, columns);
-  const freeRows = size.rows - PANEL_FRAME.rows - promptHeight(prompt) - (dialog.why ? 1 : 0);
+  const prompt = promptFor(dialog);
+  const inputRows = Number(prompt.kind !== 'yes-or-no') + Number(dialog.why !== undefined);
+  const freeRows = size.rows - PANEL_FRAME.rows - inputRows;
   const space = Math.max(1, freeRows);
   const { page = 0, isInFull = false } = dialog.kind === 'confirm' ? dialog : {};
-  const entries = displayedEntries(state, dialog, isInFull);
-  const labelColumns = 2 + Math.max(0, ...entries.map(({ label, marker }) => (marker ? 0 : label.length)));
+  const { entries, moreTitle } = contentOf(state, dialog, {
+    columns,
+    rows: Math.min(space, SUMMARY_ROWS - inputRows),
+  });
+  const labelColumns =
+    MARKER_COLUMNS + Math.max(0, ...entries.map(({ label, marker }) => (marker ? 0 : label.length)));
   const allRows = entries.flatMap((entry) => wrapEntry(entry, columns - labelColumns));
   // The rows of the command have the tone `strong`. A refused plan pins none, because the refusal matters more.
   const pinnedRows =
     isInFull || prompt.kind === 'refused' ? 0 : allRows.filter(({ tone }) => tone === 'strong').length;
   const rows = pageOfEntries(allRows, pinnedRows, space, page, moreKey);
-  const isRead = hasReachedEssentialRows(allRows, pinnedRows, space, page);
+  const isRead = hasReachedEssentialRows(allRows, pinnedRows, space, { page, isInFull });
   const readMoreHint = isRead ? undefined : `Read the rest first: press ${moreKey}.`;
   const unreadable = freeRows < 1 ? 'the terminal is too small to show the confirmation' : readMoreHint;
-  return { rows, columns, labelColumns, height: Math.min(allRows.length, space), prompt, unreadable };
+  return {
+    rows,
+    columns,
+    labelColumns,
+    height: Math.min(allRows.length, space),
+    prompt,
+    moreTitle,
+    unreadable,
+  };
 };

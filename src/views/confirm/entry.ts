@@ -16,15 +16,15 @@ export type Entry = {
   readonly text: string;
   readonly tone: Tone;
   /** The symbol that is shown instead of the label. */
-  readonly marker?: 'check' | 'warning' | 'command' | 'none';
-  /** The further columns by which the text is indented. */
-  readonly indent?: number;
+  readonly marker?: 'check' | 'warning' | 'danger' | 'command' | 'none';
+  /** The plan that the operator has read did not have this warning. */
+  readonly isNew?: boolean;
 };
 
 /** A confirmation names at most this many targets in one entry. */
 export const NAMED_MAX = 12;
 
-/** Both levels have every warning. `full` adds the explanations, and each command as one would type it here. */
+/** Both levels have every warning, of which the summary shows the worst. `full` adds the explanations, and each command as one would type it here. */
 export type Detail = 'full' | 'brief';
 
 /** Lists units. Services are always named; boot steps, which have done their work, only in full. */

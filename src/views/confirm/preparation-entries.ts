@@ -55,34 +55,43 @@ const daemonReloadEntries = (plans: readonly Plan[]): readonly Entry[] => {
 
 const OLD_WORKER_WARNING = `An HAProxy worker from before a reload still runs. Its requests fail if they take more than another ${spanText(DRAIN_WAIT_MS)}.`;
 
-/** Returns the promise of a drain, or the warning that requests will fail. */
-const drainEntries = (plans: readonly Plan[], detail: Detail): readonly Entry[] => {
-  const drains = plans.flatMap((plan) => plan.drains ?? []);
-  const reasons = [...new Set(plans.flatMap(({ undrained = [] }) => undrained))];
-  const { leftOver = [], fresh = [] } = Object.groupBy(drains, ({ isLeftOver }) =>
-    isLeftOver ? 'leftOver' : 'fresh',
-  );
-  const isHaproxy = fresh.every(({ kind }) => kind === 'haproxy');
-  const hasOldWorker = fresh.some((drain) => drain.kind === 'haproxy' && drain.hasOldWorker);
-  const isHarmless =
-    reasons.length === 0 &&
-    !hasOldWorker &&
-    plans.every(({ users, risk }) => knownImpact(users).length === 0 && risk === undefined);
-  const nodes = plans.length > 1 ? 'each node' : plans[0]?.target.node;
-  const promise = `${isHaproxy ? 'HAProxy' : 'The balancer'} drains ${nodes} first${isHarmless ? ', so no request should fail' : ''}.`;
-  const wait = detail === 'full' && isHaproxy ? ` Open requests get up to ${spanText(DRAIN_WAIT_MS)}.` : '';
-  const obstacleText =
+/** Says why some servers stay as they are, which for an interrupted one means that requests fail. */
+export const undrainedTexts = (plans: readonly Plan[]): readonly string[] => {
+  const opening =
     plans[0]?.verb === 'undrain'
       ? 'Not every server is put back: '
       : 'Some requests will probably fail, because ';
+  return [...new Set(plans.flatMap(({ undrained = [] }) => undrained))].map(
+    (reason) => `${opening}${reason}.`,
+  );
+};
+
+type DrainPromise = Record<'isHaproxy' | 'hasOldWorker' | 'isHarmless', boolean> & { readonly text: string };
+
+/** Describes the drains that the plans begin; undefined if there are none. */
+export const drainPromise = (plans: readonly Plan[]): DrainPromise | undefined => {
+  const fresh = plans.flatMap(({ drains = [] }) => drains.filter(({ isLeftOver }) => !isLeftOver));
+  if (fresh.length === 0) return undefined;
+  const isHaproxy = fresh.every(({ kind }) => kind === 'haproxy');
+  const hasOldWorker = fresh.some((drain) => drain.kind === 'haproxy' && drain.hasOldWorker);
+  const isHarmless =
+    undrainedTexts(plans).length === 0 &&
+    !hasOldWorker &&
+    plans.every(({ users, risk }) => knownImpact(users).length === 0 && risk === undefined);
+  const nodes = plans.length > 1 ? 'each node' : plans[0]?.target.node;
+  const text = `${isHaproxy ? 'HAProxy' : 'The balancer'} drains ${nodes} first${isHarmless ? ', so no request should fail' : ''}.`;
+  return { text, isHaproxy, hasOldWorker, isHarmless };
+};
+
+/** Returns the promise of a drain, or the warning that requests will fail. */
+const drainEntries = (plans: readonly Plan[], detail: Detail): readonly Entry[] => {
+  const leftOver = plans.flatMap(({ drains = [] }) => drains.filter(({ isLeftOver }) => isLeftOver));
+  const { text: promise, isHaproxy, hasOldWorker } = drainPromise(plans) ?? {};
+  const wait = detail === 'full' && isHaproxy ? ` Open requests get up to ${spanText(DRAIN_WAIT_MS)}.` : '';
   const restoration = `${sentenceList(leftOver.map(({ name }) => name))} is put back once it is healthy.`;
   return [
-    ...labelledEntries(
-      'balancer',
-      reasons.map((reason) => `${obstacleText}${reason}.`),
-      'flag',
-    ),
-    ...optionalEntry('balancer', fresh.length > 0 ? `${promise}${wait}` : undefined, 'ok'),
+    ...labelledEntries('balancer', undrainedTexts(plans), 'flag'),
+    ...optionalEntry('balancer', promise && `${promise}${wait}`, 'ok'),
     ...optionalEntry('balancer', hasOldWorker ? OLD_WORKER_WARNING : undefined, 'flag'),
     ...optionalEntry('balancer', leftOver.length > 0 ? restoration : undefined, 'ok'),
     ...(detail === 'full' ? (plans[0]?.drains ?? []).flatMap(drainCommandLines) : []).flatMap((line) =>

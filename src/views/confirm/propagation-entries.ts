@@ -6,7 +6,6 @@
 import { resumesRestart } from '../../act/plan/stuck-stops.ts';
 import type { Plan } from '../../model/action.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
-import { isPatch } from '../../model/actions/custom-command.ts';
 import { singlePlanOf } from '../../model/actions/rollouts.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import type { RolloutPlan } from '../../model/rollout.ts';
@@ -86,9 +85,7 @@ export const propagationEntries = (
 ): readonly Entry[] => {
   const formatUnits: FormatUnits = (units) => unitsText(units, topology, detail);
   const plan = singlePlanOf(rollout);
-  if (isPatch(rollout.customCommand)) return [];
-  if (rollout.customCommand?.reboots)
-    return optionalEntry('effect', 'Everything on a node stops while it reboots.');
+  if (rollout.customCommand?.reboots) return [];
   if (plan === undefined) {
     const units = [...new Set(rollout.steps.flatMap((step) => step.plan.propagatesTo))];
     const effect = effectOnDependants(rollout.verb);

@@ -12,7 +12,6 @@ const OPENINGS: Readonly<Record<string, string>> = {
   'last run': 'Last run: ',
   waits: 'Waits ',
   pending: 'Pending: ',
-  order: 'Order: ',
   nodes: 'Nodes: ',
   skips: 'Skips ',
   'for you': 'Left to you: ',
@@ -35,24 +34,16 @@ const MARKERS: Partial<Record<Tone, Entry['marker']>> = {
   down: 'warning',
 };
 
-/** Returns the symbol of a marker. `check` is the theme's check mark. */
-export const markerSymbol = (marker: NonNullable<Entry['marker']>, check: string): string =>
-  ({ check, warning: '!', command: '$', none: '' })[marker];
+export const markerSymbol = (marker: NonNullable<Entry['marker']>, ascii: boolean): string =>
+  ({ check: ascii ? '+' : '✓', warning: '!', danger: ascii ? 'X' : '✖', command: '$', none: '' })[marker];
 
 const openingOf = (label: string): string => (isVerb(label) ? 'Applies to ' : (OPENINGS[label] ?? ''));
 
-/** Each line keeps its label, by which the layout recognises the warnings. Its `marker` is shown instead. */
+/** Each line gets the label of its kind, by which the layout ranks it. Its `marker` is shown instead. */
 export const asSentences = (entries: readonly Entry[]): readonly Entry[] =>
   entries.map((entry, index) => {
     const label = entries.slice(0, index + 1).findLast((one) => one.label !== '')?.label ?? '';
     const opening = openingOf(label);
-    // The further lines of a list, such as the stages of a fix, stand below its first.
-    const isListItem = entry.label === '' && opening.endsWith(': ');
     const marker = entry.marker ?? (label === 'state' ? undefined : MARKERS[entry.tone]);
-    return {
-      ...entry,
-      text: `${isListItem ? '' : opening}${entry.text}`,
-      indent: isListItem && label === 'order' ? opening.length : 0,
-      marker: marker ?? 'none',
-    };
+    return { ...entry, label, text: `${opening}${entry.text}`, marker: marker ?? 'none' };
   });

@@ -18,11 +18,10 @@ export const runEntries = (plan: RolloutPlan, detail: Detail): readonly Entry[] 
 export const adHocEntries = (plan: RolloutPlan, detail: Detail): readonly Entry[] => {
   const plans = plan.steps.map((step) => step.plan);
   const nodes = nodeRanges(plans.map(({ target }) => target.node));
-  const onlyReads = plans.length > 0 && plans.every(({ changes }) => changes.length === 0);
+  const onlyReads = plans.every(({ changes }) => changes.length === 0);
   // The command line prints the full text, and has no keys.
   const patchHint = detail === 'brief' && !onlyReads ? '. Ctrl-O patches one node at a time.' : '';
   return [
-    ...optionalEntry('safe', onlyReads ? 'This command only reads.' : undefined, 'ok'),
     ...optionalEntry('nodes', plans.length > 1 ? `${nodes}, all at once${patchHint}` : nodes || undefined),
     ...leftOutEntries(plan),
     ...optionalEntry(
@@ -40,7 +39,6 @@ export const patchEntries = ({ customCommand }: RolloutPlan): readonly Entry[] =
         ...optionalEntry(
           'patch',
           'After the command, a node is rebooted if it needs that. Otherwise its outdated services are restarted. The forecast assumes a reboot.',
-          'strong',
         ),
         ...optionalEntry(
           'hazard',

@@ -68,7 +68,6 @@ const UNLOCKS_SHORTLY = 'unlocks shortly';
 
 /** Why the key for yes does not work yet. */
 const confirmDisabledText = ({ ui: { dialog, unreadable } }: AppState): string => {
-  if (dialog?.awaitsNodes) return 'waits: checking the nodes …';
   if (dialog?.kind === 'confirm' && dialog.update === 'changed') return 'after enter';
   if (dialog?.kind === 'confirm' && dialog.typed !== (dialog.plan.confirmationText ?? ''))
     return 'after the name';
@@ -81,11 +80,19 @@ const tooEarlyText = (state: AppState, { command }: Binding): string | undefined
   return command === 'acknowledge-change' ? UNLOCKS_SHORTLY : undefined;
 };
 
+/** Titles that depend on the layout, and replace those of the key table. */
+export type KeyTitles = Readonly<Partial<Record<Command, string>>>;
+
 /** Returns as many keys as fit into `columns`, with those in `ALWAYS_LISTED` last. */
-export const footerKeys = (state: AppState, columns: number, ascii: boolean): readonly FooterKey[] => {
+export const footerKeys = (
+  state: AppState,
+  columns: number,
+  ascii: boolean,
+  titles: KeyTitles = {},
+): readonly FooterKey[] => {
   const keyOf = (binding: Binding): FooterKey => {
     const isEnabled = state.ui.dialog === undefined || availability(state, binding) === true;
-    const title = titleOf(state, binding);
+    const title = titles[binding.command] ?? titleOf(state, binding);
     const label = bindingLabel(state, { ...binding, title }, ascii) ?? '';
     if (binding.chords.length === 0) return { label, title: '', isEnabled };
     return { label, title: isEnabled ? title : (tooEarlyText(state, binding) ?? title), isEnabled };

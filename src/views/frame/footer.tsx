@@ -8,7 +8,7 @@ import { useViewport } from '../../hooks/use-viewport.ts';
 import type { NoticeTone } from '../../state/state.ts';
 import { Row } from '../parts/boxes.tsx';
 import { Cell, Label, Span, TextInput } from '../parts/text.tsx';
-import { footerKeys, KEY_GAP, typedText } from './footer-keys.ts';
+import { footerKeys, KEY_GAP, type KeyTitles, typedText } from './footer-keys.ts';
 
 const NOTICE_TONES: Readonly<Record<NoticeTone, Tone>> = {
   info: 'plain',
@@ -18,9 +18,9 @@ const NOTICE_TONES: Readonly<Record<NoticeTone, Tone>> = {
 };
 
 /** Renders the keys as one text, so that the gaps between them hide a border behind them. */
-export const Keys = ({ columns }: { readonly columns: number }) => {
+export const Keys = ({ columns, titles }: { readonly columns: number; readonly titles?: KeyTitles }) => {
   const { ascii } = useTheme();
-  const keys = useDerived((state) => footerKeys(state, columns, ascii));
+  const keys = useDerived((state) => footerKeys(state, columns, ascii, titles));
   return (
     <Label>
       {keys.map(({ label, title, isEnabled }, index) => (

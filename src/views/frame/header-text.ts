@@ -121,10 +121,10 @@ export const quietHeaderOf = (state: AppState) => {
   return { verdict, sentence: hasErrors ? withErrors : sentence, figures };
 };
 
-/** The symbol before the headline. An anomaly is not "ok", and a recovery is under way rather than unknown. */
+/** The symbol before the headline. An anomaly is not "ok", and a sentence about a recovery never has that of a fault. */
 export const headlineMarkOf = (state: AppState): Verdict => {
   const { cluster } = displayedData(headerState(state));
   const mark = reportedVerdict(cluster);
   const [first] = (state.pausedData ? undefined : state.sentenceSource)?.findings ?? cluster.findings;
-  return mark === 'unknown' && first && detectorOf(first).isRecovery ? 'starting' : mark;
+  return mark !== 'ok' && first && detectorOf(first).isRecovery ? 'starting' : mark;
 };

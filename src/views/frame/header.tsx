@@ -71,7 +71,8 @@ const KEY_HINT_FROM_COLUMNS = 120;
 /** The verdict and the figures of a healthy cluster. The figures that do not fit wrap into a row that is hidden. */
 const QuietSummary = () => {
   const { verdict, sentence, figures } = useDerived(quietHeaderOf);
-  const blindSpots = useSelector((state) => blindSpotListOf(state).length);
+  // The blind spots qualify the word "healthy", so they wait for it.
+  const blindSpots = useSelector((state) => (verdict === 'ok' ? blindSpotListOf(state).length : 0));
   const acknowledged = useSelector((state) => acknowledgedCount(displayedData(state).cluster));
   const { dot } = useTheme().symbols;
   const key = useKeyLabel('blind-spots');
@@ -87,7 +88,7 @@ const QuietSummary = () => {
       </Box>
       {acknowledged > 0 && <Cell tone="flag">{plural(acknowledged, 'acknowledged fault')}</Cell>}
       {acknowledged > 0 && blindSpots > 0 && <Cell tone="faint">{dot}</Cell>}
-      {blindSpots > 0 && <Cell tone="flag">{plural(blindSpots, 'blind spot')}</Cell>}
+      {blindSpots > 0 && <Cell tone="faint">{plural(blindSpots, 'blind spot')}</Cell>}
       {blindSpots > 0 && hasKey && <Cell tone="faint">{`(${key})`}</Cell>}
     </Row>
   );

@@ -1,6 +1,6 @@
 /**
- * The temporary status lines below the view: notes, a changed configuration, running actions, and the live status while
- * a recording is shown. Most are drawn into the horizontal line (`Rule`) above the footer.
+ * The status line above the footer: the live status while a recording is shown, a changed configuration, an action, a
+ * hint or a note. It is drawn into a horizontal line (`Rule`).
  */
 
 import { Box } from 'ink';
@@ -15,7 +15,7 @@ import { hasQuietHeader } from '../../state/progress-banner.ts';
 import { type AppState, type ConfigStatus, type LiveStatus, topFrame } from '../../state/state.ts';
 import { hasActionStatus, isFailedTargetSelected, summarizeRollout } from '../actions/rollout-summary.ts';
 import { configStatusText } from '../config-status.ts';
-import { Row, Rule, Stack } from '../parts/boxes.tsx';
+import { Rule, Stack } from '../parts/boxes.tsx';
 import { KeyHint } from '../parts/key-hint.tsx';
 import { Glyph } from '../parts/status.tsx';
 import { Cell, Label, Paragraph } from '../parts/text.tsx';
@@ -99,14 +99,9 @@ export const InterruptedRollout = () => {
 
 /** A changed configuration that is not in use. The help lists all of its problems. */
 const ConfigLine = ({ status }: { readonly status: ConfigStatus }) => (
-  <Row paddingX={1} columnGap={2}>
+  <Rule right={status.kind === 'bad' && <KeyHint command="help">all</KeyHint>}>
     <Label tone={status.kind === 'bad' ? 'down' : 'flag'}>{configStatusText(status)}</Label>
-    {status.kind === 'bad' && (
-      <Cell>
-        <KeyHint command="help">all</KeyHint>
-      </Cell>
-    )}
-  </Row>
+  </Rule>
 );
 
 /** While the past is shown, this line has the live status and the key that returns to the present. */
@@ -154,21 +149,17 @@ const NoteLine = () => {
   );
 };
 
-/** Shows every status line that applies, or a plain rule if none does. */
-export const StatusLines = () => {
+/** Shows the most urgent status that applies, or a plain rule if none does. The others wait for their turn. */
+export const StatusLine = () => {
   const config = useSelector((state) => state.config);
   const liveStatus = useSelector((state) => state.liveStatus);
   const hasAction = useSelector(hasActionStatus);
+  const isRunning = useSelector((state) => localRunningRollouts(state).length > 0);
   const hasNote = useSelector((state) => hasQuietHeader(state) && quietNotesOf(state).length > 0);
   const hint = useSelector(hintOf);
-  const hasStatus = config !== undefined || liveStatus !== undefined || hasAction || hasNote;
-  return (
-    <>
-      <NoteLine />
-      {config !== undefined && <ConfigLine status={config} />}
-      <ActionStatus />
-      {liveStatus !== undefined && <LiveStatusLine {...liveStatus} />}
-      {(hint !== undefined || !hasStatus) && <Rule>{hint && <Label tone="key">{hint}</Label>}</Rule>}
-    </>
-  );
+  if (liveStatus !== undefined) return <LiveStatusLine {...liveStatus} />;
+  if (config !== undefined && !(isRunning && hasAction)) return <ConfigLine status={config} />;
+  if (hasAction) return <ActionStatus />;
+  if (hint === undefined && hasNote) return <NoteLine />;
+  return <Rule>{hint && <Label tone="key">{hint}</Label>}</Rule>;
 };

@@ -5,7 +5,7 @@
  * healthy cluster, which are shown outside the header. Pure.
  */
 
-import { evidenceOfHeadline } from '../../diagnose/clues/clues.ts';
+import { evidenceOfHeadline, unquotedErrorClue } from '../../diagnose/clues/clues.ts';
 import { sentenceWithCauseNote } from '../../diagnose/summary/headline.ts';
 import type { CauseParts, Cluster } from '../../model/cluster.ts';
 import { maintenanceLines } from '../../model/maintenance-windows.ts';
@@ -260,8 +260,19 @@ const allocateRows = (state: AppState, columns: number, rows: number) => {
   // The remaining rows go to texts that would otherwise be clipped.
   for (const item of [sentence, ...clues, impact, ...headlineNotes]) budget.extend(item);
   for (const cause of causes) budget.extend(cause, causeText(cause.parts, ['age']));
+  const errorClues = [unquotedErrorClue(cluster) ?? []].flat();
+  budget.place(...errorClues);
+  for (const clue of errorClues) budget.extend(clue);
   const stepRows = budget.rowsOf(stepPlaceholder);
-  return { budget, sentence, impact, causes, clues, notes: [...headlineNotes, ...otherNotes], stepRows };
+  return {
+    budget,
+    sentence,
+    impact,
+    causes,
+    clues: [...errorClues, ...clues],
+    notes: [...headlineNotes, ...otherNotes],
+    stepRows,
+  };
 };
 
 /**

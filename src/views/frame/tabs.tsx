@@ -5,18 +5,19 @@ import type { TargetAt } from '../../hooks/use-click.ts';
 import { useDerived, useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import { instancesOn } from '../../model/lookup.ts';
 import { splitInstanceId } from '../../model/resource-ref.ts';
 import { plural } from '../../model/text/phrases.ts';
+import { isSystemOrJob, serviceByName } from '../../model/topology/graph.ts';
 import { bindingLabel, bindingsOf } from '../../state/keys/bindings.ts';
 import { MAIN_VIEW_SPECS, MAIN_VIEWS, type MainView } from '../../state/main-views.ts';
 import { type AppState, topFrame } from '../../state/state.ts';
-import { relativesOf } from '../../state/tree/needs.ts';
 import { unreadVersionsText } from '../../state/versions.ts';
 import { Rule } from '../parts/boxes.tsx';
 import { Clickable, indexAtColumn } from '../parts/clickable.tsx';
 import { Label, Span } from '../parts/text.tsx';
 import { clip, width } from '../text.ts';
-import { relativesLegend } from '../tree/needs-text.ts';
 
 const TAB_GAP = 2;
 const RULE_ENDS = 5;
@@ -24,12 +25,16 @@ const NOTE_MIN_COLUMNS = 16;
 
 type Tab = { readonly label: string; readonly isOpen: boolean; readonly view?: MainView };
 
-/** The mark of a node covers all its instances, whose number alone could be taken for a number of nodes. */
-const marksText = (marks: AppState['ui']['marks']): string => {
-  const [node, ...otherNodes] = new Set([...marks].map((id) => splitInstanceId(id).node));
-  return otherNodes.length === 0
-    ? `${marks.size} marked on ${node}`
-    : `${plural(marks.size, 'instance')} marked`;
+/** Counts nodes if all their instances are marked, because that is what the operator has marked. */
+const marksText = (state: AppState): string => {
+  const { marks } = state.ui;
+  const nodes = [...new Set([...marks].map((id) => splitInstanceId(id).node))];
+  if (nodes.length === 1) return `${marks.size} marked on ${nodes[0]}`;
+  const isWhole = (node: NodeName): boolean =>
+    instancesOn(state.cluster, node).every(
+      ({ id, service }) => marks.has(id) || isSystemOrJob(serviceByName(state.topology, service)),
+    );
+  return `${nodes.every(isWhole) ? plural(nodes.length, 'node') : plural(marks.size, 'instance')} marked`;
 };
 
 /** What narrows or explains the current list; empty if nothing does. */
@@ -40,7 +45,7 @@ const listNote = (state: AppState, { symbols: { branch } }: Theme): string => {
   if (view !== 'tree' && view !== 'nodes' && view !== 'events' && view !== 'units') return '';
   return [
     view === 'units' && ui.unitSort !== 'state' && `by ${ui.unitSort}`,
-    view !== 'events' && view !== 'units' && ui.marks.size > 0 && marksText(ui.marks),
+    view !== 'events' && view !== 'units' && ui.marks.size > 0 && marksText(state),
     view === 'tree' && ui.treeMode === 'dependencies' && `${branch.hard} requires  ${branch.soft} wants`,
     view === 'nodes' && column,
     ui.filter.text !== '' && `filter ${ui.filter.text}`,
@@ -49,10 +54,6 @@ const listNote = (state: AppState, { symbols: { branch } }: Theme): string => {
     .filter(Boolean)
     .join(' · ');
 };
-
-/** A sorted tree has rows for instances only, which get no marks. */
-const hasRelationMarks = ({ ui }: AppState): boolean =>
-  topFrame(ui).view === 'tree' && topFrame(ui).sort === undefined;
 
 const tabsOf = (state: AppState, { ascii }: Theme): readonly Tab[] => {
   const openView = state.ui.stack.findLast(({ view }) => view in MAIN_VIEW_SPECS)?.view;
@@ -70,33 +71,19 @@ export const Tabs = () => {
   const { columns } = useViewport();
   const tabs = useDerived((state) => tabsOf(state, theme));
   const note = useSelector((state) => listNote(state, theme));
-  const legend = useSelector(
-    (state) => (hasRelationMarks(state) ? relativesLegend(relativesOf(state), theme) : ''),
-    'cursor',
-  );
   const freeColumns = tabs.reduce(
     (remaining, { label }) => remaining - width(label) - TAB_GAP,
     columns - RULE_ENDS,
   );
   // An active filter must not go unnoticed, so in a narrow terminal the note clips the tabs.
   const clippedNote = clip(note, Math.max(NOTE_MIN_COLUMNS, freeColumns));
-  const fittingLegend = width(legend) + (note === '' ? 0 : width(note) + TAB_GAP) < freeColumns ? legend : '';
   const targetAt: TargetAt = (column) => {
     const labels = tabs.map(({ label }) => `${label}${' '.repeat(TAB_GAP)}`);
     const view = tabs[indexAtColumn(labels, column)]?.view;
     return view && { kind: 'view', view };
   };
   return (
-    <Rule
-      right={
-        `${fittingLegend}${note}` !== '' && (
-          <Label>
-            <Span tone="faint" gap={fittingLegend && note ? TAB_GAP : 0} text={fittingLegend} />
-            <Span tone="flag" text={clippedNote} />
-          </Label>
-        )
-      }
-    >
+    <Rule right={note !== '' && <Label tone="flag">{clippedNote}</Label>}>
       <Clickable targetAt={targetAt}>
         <Label>
           {tabs.map(({ label, isOpen }, index) => (

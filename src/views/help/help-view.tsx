@@ -14,6 +14,7 @@ import {
   bindingLabel,
   bindingsOf,
   liveBindings,
+  liveScopes,
   titleOf,
   withKeyLabels,
 } from '../../state/keys/bindings.ts';
@@ -21,12 +22,13 @@ import { chordLabel } from '../../state/keys/chords.ts';
 import { INPUTS } from '../../state/keys/remap.ts';
 import { withoutTop, withUi } from '../../state/outcome.ts';
 import { type AppState, topFrame } from '../../state/state.ts';
-import { Row, Stack } from '../parts/boxes.tsx';
+import { Stack } from '../parts/boxes.tsx';
 import { KeyHint } from '../parts/key-hint.tsx';
 import { Field, Page } from '../parts/page.tsx';
 import { Status } from '../parts/status.tsx';
-import { Cell, Label, Paragraph } from '../parts/text.tsx';
+import { Cell, Label, Paragraph, Span } from '../parts/text.tsx';
 import { width } from '../text.ts';
+import { inColumns, type Task, tasksOf } from './tasks.ts';
 
 const VERDICT_MEANINGS: readonly (readonly [Verdict, string])[] = [
   ['ok', 'every check passes'],
@@ -38,12 +40,8 @@ const VERDICT_MEANINGS: readonly (readonly [Verdict, string])[] = [
   ['unknown', 'no data, old data, or its node does not answer'],
 ];
 
-const otherMarks = ({ glyph, symbols }: Theme): readonly (readonly [label: string, meaning: string])[] => [
+const otherMarks = ({ glyph }: Theme): readonly (readonly [label: string, meaning: string])[] => [
   [`${glyph('down')} faulty`, 'it still runs, but others fail because of it'],
-  [symbols.needed, 'the selected service needs it, directly or through others'],
-  [symbols.dependant, 'it needs the selected service, directly or through others'],
-  ['wants', 'in the column NEEDS: the service also runs without that one'],
-  ['maybe', 'in the column NEEDS: a guess'],
 ];
 
 /** The state as the view beneath the help sees it. */
@@ -54,14 +52,10 @@ type KeyHelp = {
   /** Unique in its section. */
   readonly id: string;
   readonly labels: readonly string[];
-  /** One or two words. */
-  readonly title: string;
   /** What the key does, and why it is off now. */
   readonly sentences: string;
   readonly isOn: boolean;
 };
-
-const IN_PALETTE = 'In the palette';
 
 type KeySection = { readonly title: string; readonly keys: readonly KeyHelp[] };
 
@@ -81,7 +75,6 @@ const keySection = (
         bindingLabel(state, binding, ascii) ?? '',
         ...binding.chords.slice(1).map((chord) => chordLabel(chord, ascii)),
       ],
-      title: titleOf(state, binding),
       sentences: available === true ? help : `${help} Off now: ${available}.`,
       isOn: available === true,
     };
@@ -93,19 +86,18 @@ const sectionOf = ({ chords, scopes }: Binding): 'palette' | 'everywhere' | 'cur
   return scopes.includes('view') ? 'everywhere' : 'currentView';
 };
 
-/** The commands of the view beneath the help; in full, also the keys of the tabs, of inputs and of confirmations. */
+/** The commands of the view beneath the help, and the keys of inputs and of confirmations. */
 const sectionsOf = (state: AppState, ascii: boolean): readonly KeySection[] => {
   const viewState = withoutHelp(state);
-  const { helpInFull } = state.ui;
-  const activeBindings = liveBindings(viewState).filter(({ kind }) => helpInFull || kind !== 'tab');
+  const activeBindings = liveBindings(viewState);
   const { currentView = [], everywhere = [], palette = [] } = Object.groupBy(activeBindings, sectionOf);
   const inputKeys = bindingsOf(state)
-    .filter(({ scopes }) => helpInFull && scopes.every((scope) => INPUTS.includes(scope)))
+    .filter(({ scopes }) => scopes.every((scope) => INPUTS.includes(scope)))
     .map((binding): Binding => ({ ...binding, enabled: () => true }));
   return [
     keySection('In this view', currentView, viewState, ascii),
     keySection('Everywhere', everywhere, viewState, ascii),
-    keySection(IN_PALETTE, palette, viewState, ascii),
+    keySection('In the palette', palette, viewState, ascii),
     keySection('While typing, and when asked to confirm', inputKeys, viewState, ascii),
   ].filter(({ keys }) => keys.length > 0);
 };
@@ -127,42 +119,88 @@ const ConfigProblems = () => {
   );
 };
 
-const KEY_COLUMNS = 'Shift-Tab'.length;
-const GAPS = 2;
+/** These keys are the usual ones, or always in the footer. The full help explains them. */
+const OBVIOUS_COMMANDS = /^(?:move-|page-|previous-tab$|back$|help$|palette$|suspend$)/u;
 
-/** The keys in as many columns as fit, read downwards. Keys that are off now are faint. */
-const KeyCard = () => {
-  const theme = useTheme();
-  const { columns } = useViewport();
-  const sections = sectionsOf(useAppState(), theme.ascii);
-  const keys = sections.flatMap((section) => (section.title === IN_PALETTE ? [] : section.keys));
-  const paletteCommands = sections.find(({ title }) => title === IN_PALETTE)?.keys ?? [];
-  // The theme for screen readers has no glyphs or colours, so the text must say that a key is disabled.
-  const keyText = ({ title, isOn }: KeyHelp): string =>
-    isOn || theme.glyph('ok') !== '' ? title : `${title}, off`;
-  const keyWidth = KEY_COLUMNS + GAPS + Math.max(0, ...keys.map(keyText).map(width));
-  const keysPerRow = Math.max(1, Math.floor((columns - 1) / keyWidth));
+const TASK_GAP = 2;
+/** A narrower card is too long for blank rows between its tasks. */
+const GAPS_FROM_COLUMNS = 100;
+
+/** Lists the commands of the view beneath the help, and all of the palette, also those that have no use now. */
+const cardBindings = (state: AppState): readonly Binding[] => {
+  const live = liveBindings(state).filter(
+    ({ kind, command }) => kind !== 'tab' && !OBVIOUS_COMMANDS.test(command),
+  );
+  const scopes = liveScopes(state);
+  const isHiddenNow = (binding: Binding): boolean =>
+    binding.chords.length === 0 &&
+    binding.kind === undefined &&
+    binding.scopes.some((scope) => scopes.includes(scope));
+  return [...new Set([...live, ...bindingsOf(state).filter(isHiddenNow)])];
+};
+
+/** The label of a command without a key is its title. */
+const keyTexts = (
+  state: AppState,
+  binding: Binding,
+  ascii: boolean,
+): readonly [key: string, title: string] => [
+  bindingLabel(state, binding, ascii) ?? '',
+  binding.chords.length > 0 ? ` ${titleOf(state, binding)}` : '',
+];
+
+const TaskKeys = ({ task, state }: { readonly task: Task; readonly state: AppState }) => {
+  const { ascii, glyph } = useTheme();
   return (
-    <>
-      <Stack flexWrap="wrap" height={Math.ceil(keys.length / keysPerRow)}>
-        {keys.map((key) => (
-          <Row key={key.id} width={keyWidth} gap={1}>
-            <Cell width={KEY_COLUMNS} align="right" tone={key.isOn ? 'key' : 'faint'}>
-              {key.labels[0]}
-            </Cell>
-            <Label tone={key.isOn ? 'plain' : 'faint'}>{keyText(key)}</Label>
-          </Row>
+    <Stack>
+      <Label tone="strong">{task.title}</Label>
+      {task.bindings.map((binding) => {
+        const isOn = availability(state, binding) === true && binding.when?.(state) !== false;
+        const [key, title] = keyTexts(state, binding, ascii);
+        // The theme for screen readers has no glyphs or colours, so the text must say that a key is disabled.
+        const note = isOn || glyph('ok') !== '' ? '' : ', off';
+        return (
+          <Label key={`${binding.command} ${binding.title}`}>
+            <Span tone={isOn ? 'key' : 'faint'} text={key} />
+            <Span tone={isOn ? 'plain' : 'faint'} text={`${title}${note}`} />
+          </Label>
+        );
+      })}
+    </Stack>
+  );
+};
+
+/** The commands by task, in as many columns as fit. Those that are off now are faint. */
+const KeyCard = () => {
+  const { columns } = useViewport();
+  const gap = Number(columns >= GAPS_FROM_COLUMNS);
+  const state = withoutHelp(useAppState());
+  const { ascii, glyph } = useTheme();
+  const tasks = tasksOf(cardBindings(state));
+  const widthOf = ({ title, bindings }: Task): number =>
+    Math.max(width(title), ...bindings.map((binding) => width(keyTexts(state, binding, ascii).join(''))));
+  const fits = (layout: readonly (readonly Task[])[]): boolean =>
+    layout.reduce((sum, column) => sum + Math.max(...column.map(widthOf)) + TASK_GAP, 0) <= columns;
+  // A screen reader reads row by row.
+  const layouts = glyph('ok') === '' ? [] : tasks.map((_, index) => inColumns(tasks, index + 1));
+  const taskColumns = layouts.findLast(fits) ?? [tasks];
+  return (
+    <Stack paddingLeft={1}>
+      <Box columnGap={TASK_GAP}>
+        {taskColumns.map((column) => (
+          <Stack key={column[0]?.title} rowGap={gap}>
+            {column.map((task) => (
+              <TaskKeys key={task.title} task={task} state={state} />
+            ))}
+          </Stack>
         ))}
-      </Stack>
-      <Box flexWrap="wrap" columnGap={2} paddingLeft={1}>
+      </Box>
+      <Box flexWrap="wrap" columnGap={2} marginTop={gap}>
         {VERDICT_MEANINGS.map(([verdict]) => (
           <Status key={verdict} verdict={verdict} />
         ))}
       </Box>
-      <Paragraph
-        paddingLeft={1}
-      >{`${IN_PALETTE}: ${paletteCommands.map(({ title }) => title).join(', ')}`}</Paragraph>
-    </>
+    </Stack>
   );
 };
 

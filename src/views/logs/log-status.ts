@@ -9,6 +9,7 @@ import { plural } from '../../model/text/phrases.ts';
 import { keyLabel } from '../../state/keys/bindings.ts';
 import {
   bottomRowIndex,
+  hiddenCheckCount,
   isSearchingOlder,
   type LogsState,
   linesSincePause,
@@ -89,6 +90,11 @@ const searchText = (logs: LogsState): string => {
 const levelText = (state: AppState, { priority }: LogsState): string =>
   priority >= EVERY_PRIORITY ? '' : `${priorityLabel(priority)}+ (${keyLabel(state, 'logs-level')})`;
 
+const hiddenChecksText = (state: AppState, logs: LogsState): string => {
+  const count = hiddenCheckCount(logs);
+  return count === 0 ? '' : `${plural(count, 'check')} hidden (${keyLabel(state, 'logs-raw')})`;
+};
+
 /** Returns the flags in the log's title row. The date of the last visible row is included unless it is today. */
 export const logFlags = (state: AppState, logs: LogsState): readonly LogFlag[] => {
   const { nowMs, timeZone } = state;
@@ -100,6 +106,7 @@ export const logFlags = (state: AppState, logs: LogsState): readonly LogFlag[] =
     { text: MODE_LABELS[logs.mode], tone: 'strong' },
     { text: levelText(state, logs), tone: 'strong' },
     { text: searchText(logs), tone: 'strong' },
+    { text: hiddenChecksText(state, logs), tone: 'faint' },
     { text: dropped === 0 ? '' : `${dropped} dropped`, tone: 'degraded' },
     readingStatusFlag(logs),
   ];
@@ -148,6 +155,8 @@ export const logNotes = (logs: LogsState): readonly LogNote[] => {
 
 export const emptyText = (logs: LogsState): string => {
   const rows = unfilteredRows(logs);
+  if (rows.length > 0 && hiddenCheckCount(logs) === rows.length)
+    return "All lines are plasmatop's own checks.";
   if (rows.length > 0 && logRows(logs).length === 0) {
     return `The level and the search hide all ${plural(rows.length, 'line')}.`;
   }

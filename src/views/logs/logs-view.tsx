@@ -1,7 +1,7 @@
 /** The logs view: one journal, or several merged. Only the visible rows are rendered. */
 
 import { Box } from 'ink';
-import { Fragment, memo } from 'react';
+import { Fragment, memo, useMemo } from 'react';
 import type { Tone } from '../../hooks/screen/theme.ts';
 import { useKeyLabel } from '../../hooks/use-key-label.ts';
 import { usePageLength } from '../../hooks/use-page-length.ts';
@@ -19,11 +19,13 @@ import { plural } from '../../model/text/phrases.ts';
 import { type LogsState, logRows, selectedRowIndex } from '../../state/logs/state.ts';
 import { logTone } from '../log-format.ts';
 import { LogNoteField } from '../log-tail.tsx';
-import { Region, Row, Stack } from '../parts/boxes.tsx';
+import { Area, Region, Row, Stack } from '../parts/boxes.tsx';
 import { Clickable } from '../parts/clickable.tsx';
 import { Cell, Highlight, Label, Paragraph } from '../parts/text.tsx';
 import { firstPageLength, fittedText, type LogFormat, logFormat, logPage, OLDER_LINES } from './log-page.ts';
 import { emptyText, logFlags, logNotes } from './log-status.ts';
+import { timeStripOf } from './time-strip.ts';
+import { TimeStripRow } from './time-strip-row.tsx';
 
 /** Stands between two lines: for a new day, a reboot, or lines that are missing. */
 const Divider = memo(({ tone, children }: { readonly tone: Tone; readonly children: string }) => (
@@ -111,8 +113,17 @@ const LogHead = ({ logs }: Props) => (
   </Row>
 );
 
+/** A lower view needs all its rows for lines. */
+const STRIP_FROM_ROWS = 10;
+
 const VisibleLines = ({ logs }: Props) => {
-  const { columns, rows: height } = useViewport();
+  const { columns, rows: viewRows } = useViewport();
+  const allRows = logRows(logs);
+  const hasMarks = useTheme().glyph('down') !== '';
+  const fullStrip = useMemo(() => timeStripOf(allRows, logs.search.text), [allRows, logs.search.text]);
+  // A log that fits on the screen shows its errors itself.
+  const strip = hasMarks && viewRows >= STRIP_FROM_ROWS && allRows.length >= viewRows ? fullStrip : undefined;
+  const height = viewRows - Number(strip !== undefined);
   const timeZone = useSelector((state) => state.timeZone);
   const format = logFormat(logs, columns, timeZone);
   usePageLength(firstPageLength(logs, format, height));
@@ -120,14 +131,14 @@ const VisibleLines = ({ logs }: Props) => {
   const searchKey = useKeyLabel('filter');
   const olderHint = logs.mode === 'latest' ? `; ${searchKey} searches them` : '';
   // While the log is followed, a cursor on its last line would only flicker.
-  const selectedSeq = logs.pausedBuffer && logRows(logs)[selectedRowIndex(logs)]?.seq;
+  const selectedSeq = logs.pausedBuffer && allRows[selectedRowIndex(logs)]?.seq;
   if (rows.length === 0)
     return (
       <Paragraph marginTop={1} marginLeft={3}>
         {emptyText(logs)}
       </Paragraph>
     );
-  return (
+  const lines = (
     <Stack marginTop={-overhang}>
       {rows.map(({ row, heading }) => (
         <Fragment key={row.seq}>
@@ -151,6 +162,12 @@ const VisibleLines = ({ logs }: Props) => {
         </Fragment>
       ))}
     </Stack>
+  );
+  return (
+    <>
+      {strip && <TimeStripRow strip={strip} page={rows.map(({ row }) => row)} />}
+      <Area rows={height}>{lines}</Area>
+    </>
   );
 };
 

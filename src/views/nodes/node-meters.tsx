@@ -62,7 +62,7 @@ const MeterRows = ({ meters, layout: { nameColumns } }: Props) => {
     <>
       {FIGURES.map(([name, label]) => (
         <Fragment key={name}>
-          <Span tone="faint" text={`   ${label}`} />
+          <Span tone="faint" text={`  ${label} `} />
           <Percentage percent={meter[name]} />
           <Span gap={1} />
           <MeterBar percent={meter[name]} columns={bar} />

@@ -1,6 +1,6 @@
 /** Shows the list of what is new: the most important entries that fit, oldest first. */
 
-import { isChange } from '../../history/what-is-new.ts';
+import { isChange } from '../../history/news-entry.ts';
 import type { Tone } from '../../hooks/screen/theme.ts';
 import { useAppState } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
@@ -18,10 +18,10 @@ const TONES: Readonly<Record<NewsRow['entry']['severity'], Tone>> = {
   info: 'plain',
 };
 
-/** While there is no problem, changes are the loudest entries, and an error keeps its colour but is not bold. */
+/** While there is no problem, nothing has a colour. */
 const toneOf = ({ entry }: NewsRow, isQuiet: boolean): Tone => {
-  if (entry.severity === 'info' && isChange(entry)) return 'strong';
-  return entry.severity === 'error' && isQuiet ? 'blocked' : TONES[entry.severity];
+  if (isQuiet) return 'plain';
+  return entry.severity === 'info' && isChange(entry) ? 'strong' : TONES[entry.severity];
 };
 
 const textCell = (row: NewsRow, isQuiet: boolean) => (

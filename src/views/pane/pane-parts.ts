@@ -2,9 +2,16 @@
 
 import type { Size } from '../../hooks/screen/layout.ts';
 import { parseResourceRef } from '../../model/resource-ref.ts';
+import { newsOf } from '../../state/news.ts';
 import { paneScopeOf } from '../../state/pane/scope.ts';
-import { hasNewsOfProblem, NEWS_TAB, openTabOf, paneTabsOf, scopeTabOf } from '../../state/pane/tabs.ts';
-import { newsOf } from '../../state/rows.ts';
+import {
+  hasNewsOfProblem,
+  hasOverview,
+  NEWS_TAB,
+  openTabOf,
+  paneTabsOf,
+  scopeTabOf,
+} from '../../state/pane/tabs.ts';
 import { type AppState, type PaneTab, topFrame } from '../../state/state.ts';
 
 /** A tab and its height with its title. */
@@ -21,7 +28,7 @@ const TWO_COLUMNS_FROM = 164;
 const SCOPE_MIN_COLUMNS = 100;
 /** A part is useful from this height on; graphs need more. */
 const PART_MIN_ROWS = { usual: 4, graphs: 7 };
-/** From this height on, the list of what is new leaves at least half of a quiet day's pane to the selected row. */
+/** From this height on, the list of what is new leaves at least half of the pane, unless it explains a problem, to the selected row. */
 const SHARED_FROM_ROWS = 12;
 /** From this height on, short details leave half of their column to the errors or the log. */
 const DETAILS_SHARE_FROM_ROWS = 24;
@@ -53,27 +60,32 @@ const newsAbove = (state: AppState, below: PaneTab | undefined, rows: number, ma
   ];
 };
 
+/** On a quiet day, the overview above the pane has the list of what is new. */
+const hasNewsPart = (state: AppState): boolean => paneTabsOf(state).includes(NEWS_TAB) && !hasOverview(state);
+
 const singleColumn = (state: AppState, open: PaneTab, rows: number): Parts => {
   const isChosen = topFrame(state.ui).tab === open;
-  const canShare = paneTabsOf(state).includes(NEWS_TAB) && rows >= SHARED_FROM_ROWS && !isChosen;
+  const canShare = hasNewsPart(state) && rows >= SHARED_FROM_ROWS && !isChosen;
   const maxNewsRows = canShare && !hasNewsOfProblem(state) ? Math.floor(rows / 2) : rows;
   if (open === NEWS_TAB) return newsAbove(state, scopeTabOf(state), rows, maxNewsRows);
   const shared = canShare ? newsAbove(state, open, rows, maxNewsRows) : [];
   return shared.length > 1 ? shared : [{ tab: open, rows }];
 };
 
-/** The one or two columns of a pane of this size; none if it has no tab. One of the parts is the open tab. */
+/** The one or two columns of a pane of this size; none if it has no tab. Below an overview, it has only the selected row's tabs. */
 export const paneColumnsOf = (state: AppState, { columns, rows }: Size): readonly PaneColumn[] => {
   const open = openTabOf(state);
   if (open === undefined) return [];
   const scopeTab = open === NEWS_TAB ? scopeTabOf(state) : open;
+  if (hasOverview(state) && (open === NEWS_TAB || open === 'graphs'))
+    return scopeTab === undefined ? [] : [{ columns, parts: [{ tab: scopeTab, rows }] }];
   if (columns < TWO_COLUMNS_FROM || scopeTab === undefined)
     return [{ columns, parts: singleColumn(state, open, rows) }];
   const main = scopeColumn(state, scopeTab, rows);
   const hasGraphs = scopeTab === 'details' && paneScopeOf(state).wholeNodes.length > 0;
   const furtherTab = firstOffered(state, hasGraphs ? ['log'] : ['details', 'graphs', 'log'], scopeTab);
   const otherTab = main.some(({ tab }) => tab === furtherTab) ? undefined : furtherTab;
-  const hasNews = paneTabsOf(state).includes(NEWS_TAB);
+  const hasNews = hasNewsPart(state);
   if (!hasNews && otherTab === undefined) return [{ columns, parts: main }];
   const scope = { columns: Math.max(SCOPE_MIN_COLUMNS, Math.floor(columns / 2)), parts: main };
   const otherColumns = columns - scope.columns - 1;

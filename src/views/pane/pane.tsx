@@ -9,7 +9,7 @@ import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import { isPaneImportant, paneRowsOf } from '../../state/pane/layout.ts';
 import { paneScopeOf } from '../../state/pane/scope.ts';
-import { NEWS_TAB, openTabOf, paneTabsOf } from '../../state/pane/tabs.ts';
+import { hasOverview, NEWS_TAB, openTabOf, paneTabsOf } from '../../state/pane/tabs.ts';
 import type { PaneTab } from '../../state/state.ts';
 import { Graphs } from '../curves.tsx';
 import { SubjectPage } from '../detail/subject-page.tsx';
@@ -25,6 +25,8 @@ import { ChecksTable } from './checks-table.tsx';
 import { ErrorsTable } from './errors-table.tsx';
 import type { ScopeProps } from './fitted-table.tsx';
 import { NewsList } from './news-list.tsx';
+import { Overview } from './overview.tsx';
+import { overviewLayoutOf } from './overview-layout.ts';
 import { type PanePart, paneColumnsOf } from './pane-parts.ts';
 import { ProcessTables } from './process-tables.tsx';
 import { RequestsTable } from './requests-table.tsx';
@@ -60,7 +62,10 @@ const visibleTabs = (tabs: readonly PaneTab[], open: PaneTab, columns: number): 
     : visibleTabs(tabs.at(-1) === open ? tabs.slice(1) : tabs.slice(0, -1), open, columns);
 
 const TabBar = ({ name, open }: { readonly name: string; readonly open: PaneTab }) => {
-  const tabs = useSelector(paneTabsOf);
+  // The overview has a title of its own.
+  const tabs = useDerived((state) =>
+    paneTabsOf(state).filter((tab) => tab !== NEWS_TAB || !hasOverview(state)),
+  );
   const key = useKeyLabel('next-tab');
   const { columns } = useViewport();
   const title = `${clip(name, Math.floor(columns / 2))}:`;
@@ -108,7 +113,9 @@ const Content = ({ tab }: { readonly tab: PaneTab }) => {
 /** A part of the pane. The open tab has the bar of all tabs, and the others have a title. */
 const Part = ({ tab, rows }: PanePart) => {
   const { name } = useSelector(paneScopeOf);
-  const isOpen = useSelector(openTabOf) === tab;
+  const isOpen = useSelector(
+    (state) => openTabOf(state) === tab || (hasOverview(state) && openTabOf(state) === NEWS_TAB),
+  );
   return (
     <Area rows={rows}>
       {isOpen ? (
@@ -123,7 +130,7 @@ const Part = ({ tab, rows }: PanePart) => {
   );
 };
 
-const Pane = () => {
+const Tabs = () => {
   const viewport = useViewport();
   const paneColumns = useDerived((state) => paneColumnsOf(state, viewport));
   return (
@@ -136,6 +143,23 @@ const Pane = () => {
         </Area>
       ))}
     </Box>
+  );
+};
+
+/** A tab with fewer rows than this is left out below the overview. */
+const TAB_MIN_ROWS = 6;
+
+const Pane = () => {
+  const viewport = useViewport();
+  const overview = useDerived((state) => overviewLayoutOf(state, viewport));
+  const rows = viewport.rows - (overview?.rows ?? 0);
+  return (
+    <>
+      {overview && <Overview layout={overview} />}
+      <Area rows={overview && rows < TAB_MIN_ROWS ? 0 : rows}>
+        <Tabs />
+      </Area>
+    </>
   );
 };
 

@@ -7,21 +7,18 @@ import { useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import { selectedRow } from '../../state/rows.ts';
-import { scrollToShow } from '../../state/selection.ts';
 import { type ResourceId, topFrame } from '../../state/state.ts';
-import { Area, Bar, Region, Stack } from './boxes.tsx';
+import { Area, Bar, Region, Row, Stack } from './boxes.tsx';
 import { Clickable } from './clickable.tsx';
+import { listWindow, type Slot } from './list-window.ts';
 import { Cell, Label, Span } from './text.tsx';
 
-type ListRowProps = PropsWithChildren<{ readonly isSelected: boolean; readonly gutter?: ReactNode }>;
-
-/** A row whose first column is for the cursor, or else for `gutter`. The selected row is marked from edge to edge. */
-export const ListRow = ({ isSelected, gutter, children }: ListRowProps) => {
+/** A row whose first column is for the cursor. The selected row is marked from edge to edge. */
+export const ListRow = ({ isSelected, children }: PropsWithChildren<{ readonly isSelected: boolean }>) => {
   const { cursor } = useTheme().symbols;
-  const firstCell = isSelected ? <Cell tone="key">{cursor}</Cell> : gutter;
   return (
-    <Bar tone={isSelected ? 'cursor' : undefined} paddingLeft={firstCell ? 0 : 1}>
-      {firstCell}
+    <Bar tone={isSelected ? 'cursor' : undefined} paddingLeft={isSelected ? 0 : 1}>
+      {isSelected && <Cell tone="key">{cursor}</Cell>}
       {children}
     </Bar>
   );
@@ -31,7 +28,7 @@ export type ListProps<Item> = {
   readonly items: readonly Item[];
   /** The id by which the store knows the row. */
   readonly idOf: (item: Item) => ResourceId;
-  /** A heading right above the first visible row stays visible. */
+  /** A heading right above the selected row stays visible. */
   readonly isHeading?: (item: Item) => boolean;
   /** The height of the list. Passing it saves a measurement. */
   readonly rows?: number;
@@ -41,8 +38,8 @@ export type ListProps<Item> = {
   readonly minRows?: number;
   /** This item stays visible while the cursor is in another list. */
   readonly isKept?: (item: Item) => boolean;
-  /** A cell of one column, which stands in the cursor's place while the row is not selected. */
-  readonly gutterOf?: (item: Item) => ReactNode;
+  /** This item stays at the edge of the list when it is scrolled out. */
+  readonly isPinned?: (item: Item) => boolean;
   /** The cells of one row. */
   readonly children: (item: Item, isSelected: boolean) => ReactNode;
 };
@@ -51,42 +48,49 @@ type ItemProps = {
   readonly item: unknown;
   readonly isSelected: boolean;
   readonly cells: ListProps<never>['children'];
-  readonly gutterOf: ListProps<never>['gutterOf'];
 };
 
 /** One row. It is memoised, so that a move of the cursor renders only the two rows that change. */
-const ItemRow = memo(({ item, isSelected, cells, gutterOf }: ItemProps) => (
-  <ListRow isSelected={isSelected} gutter={gutterOf?.(item as never)}>
-    {cells(item as never, isSelected)}
-  </ListRow>
+const ItemRow = memo(({ item, isSelected, cells }: ItemProps) => (
+  <ListRow isSelected={isSelected}>{cells(item as never, isSelected)}</ListRow>
 ));
 
-const VisibleRows = <Item,>({ items, idOf, isHeading, isKept, gutterOf, children }: ListProps<Item>) => {
+const HiddenRows = ({ kind, count }: Exclude<Slot, { readonly kind: 'item' }>) => (
+  <Row paddingLeft={1}>
+    <Label tone="faint">{`${useTheme().symbols[kind]} ${count} more`}</Label>
+  </Row>
+);
+
+const VisibleRows = <Item,>({ items, idOf, isHeading, isKept, isPinned, children }: ListProps<Item>) => {
   const { rows } = useViewport();
   const selectedId = useSelector(selectedRow, 'cursor');
   const scroll = useSelector(({ ui }) => topFrame(ui).scroll, 'cursor');
   const index = items.findIndex((item) => idOf(item) === selectedId);
-  const focusIndex = index < 0 && isKept ? items.findIndex(isKept) : index;
-  const firstIndex = scrollToShow(scroll, focusIndex, rows, items.length);
-  const itemAbove = items[firstIndex - 1];
-  const canScrollUp = index < firstIndex + rows - 1;
-  const top = itemAbove !== undefined && isHeading?.(itemAbove) && canScrollUp ? firstIndex - 1 : firstIndex;
-  const visibleItems = items.slice(top, top + rows);
+  const { top, slots } = listWindow({
+    count: items.length,
+    rows,
+    scroll,
+    focus: index < 0 && isKept ? items.findIndex(isKept) : index,
+    pinned: isPinned ? items.findIndex(isPinned) : -1,
+    isHeading: (at) => items[at] !== undefined && isHeading?.(items[at]) === true,
+  });
+  const itemOf = (slot: Slot | undefined): Item | undefined =>
+    slot?.kind === 'item' ? items[slot.index] : undefined;
   const targetAt: TargetAt = (_, row) => {
-    const item = visibleItems[row];
-    return item === undefined ? undefined : { kind: 'row', id: idOf(item), scroll: firstIndex };
+    const item = itemOf(slots[row]);
+    return item === undefined ? undefined : { kind: 'row', id: idOf(item), scroll: top };
   };
   return (
     <Clickable flexDirection="column" flexShrink={0} targetAt={targetAt}>
-      {visibleItems.map((item, offset) => (
-        <ItemRow
-          key={idOf(item)}
-          item={item}
-          isSelected={top + offset === index}
-          cells={children}
-          gutterOf={gutterOf}
-        />
-      ))}
+      {slots.map((slot) => {
+        if (slot.kind !== 'item') return <HiddenRows key={slot.kind} {...slot} />;
+        const item = itemOf(slot);
+        return (
+          item !== undefined && (
+            <ItemRow key={idOf(item)} item={item} isSelected={slot.index === index} cells={children} />
+          )
+        );
+      })}
     </Clickable>
   );
 };

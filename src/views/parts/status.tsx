@@ -44,5 +44,5 @@ export const Banner = ({ maxWidth }: { readonly maxWidth: number }) => {
   const { hasBackgrounds, ascii } = useTheme();
   if (banner === undefined) return null;
   const text = clip(banner, Math.max(BANNER_MIN_COLUMNS, maxWidth) - 2);
-  return <Label tone="banner-red">{hasBackgrounds && !ascii ? ` ${text} ` : `[${text}]`}</Label>;
+  return <Label tone="environment">{hasBackgrounds && !ascii ? ` ${text} ` : `[${text}]`}</Label>;
 };

@@ -12,7 +12,8 @@ import {
 } from '../../history/incident/incident.ts';
 import { type OperatorAction, wasRunningOn } from '../../history/incident/operator-actions.ts';
 import { enclosingPeriod, type TrackedPeriod, totalMs } from '../../history/incident/tracker.ts';
-import { type NewsEntry, topNews } from '../../history/what-is-new.ts';
+import type { NewsEntry } from '../../history/news-entry.ts';
+import { topNews } from '../../history/what-is-new.ts';
 import type { Evidence } from '../../model/finding.ts';
 import { shortList } from '../../model/text/phrases.ts';
 import { newsRows, plainCells } from '../news-text.ts';

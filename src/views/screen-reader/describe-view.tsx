@@ -114,7 +114,13 @@ export const describeConfirmKey = (before: AppState, after: AppState): readonly 
   return keyText === '' || keyText === describeKeys(before, 'confirm') ? [] : [`${keyText}.`];
 };
 
-const SPOKEN_MARKERS = { warning: 'Warning: ', command: 'Command: ', check: '', none: '' } as const;
+const SPOKEN_MARKERS = {
+  danger: 'Danger: ',
+  warning: 'Warning: ',
+  command: 'Command: ',
+  check: '',
+  none: '',
+} as const;
 
 /** One line for each label, with the entries below it. An entry with a marker is a sentence, and has its own line. */
 const entryLines = (entries: readonly Entry[]): readonly string[] => {
@@ -135,7 +141,7 @@ export const describeDialog = (state: AppState, dialog: Dialog): readonly string
       ...renderForScreenReader(<Title dialog={dialog} columns={columns} />, state),
       ...entryLines(dialogEntries(state, dialog, 'full')),
       ...renderForScreenReader(
-        <PromptRows labelColumns={LABEL_COLUMNS} reason={dialog.why} prompt={promptFor(dialog, columns)} />,
+        <PromptRows labelColumns={LABEL_COLUMNS} reason={dialog.why} prompt={promptFor(dialog)} />,
         state,
       ),
     ]),

@@ -7,7 +7,8 @@ import type { NodeName } from '../../model/inventory.ts';
 import type { ClusterNode } from '../../model/inventory-schema.ts';
 import { formatAge, formatLatency } from '../../model/text/durations.ts';
 import { formatCpu, formatRate, formatShare, formatSize } from '../../model/text/quantities.ts';
-import { type DependencyNode, dependencyForest } from '../../model/topology/graph.ts';
+import { type DependencyNode, dependencyForest, isFolded } from '../../model/topology/graph.ts';
+import { SYSTEM_LEVEL } from '../../model/topology.ts';
 import { displayedCluster } from '../../state/derived.ts';
 import { measuredFigures, UNIT_FIGURES } from '../../state/figures.ts';
 import { jobSummariesOf } from '../../state/job-summaries.ts';
@@ -16,7 +17,7 @@ import { needsByServiceOf } from '../../state/tree/needs.ts';
 import { isUnnamedLevel } from '../../state/tree/rows.ts';
 import { width } from '../text.ts';
 import { createWidthBudget } from '../width-budget.ts';
-import { needsText } from './needs-text.ts';
+import { needsForms, needsText } from './needs-text.ts';
 
 /** One cell for each node: a mark and a word, or the mark alone if the cell is narrow. */
 export type NodeCells = {
@@ -69,6 +70,10 @@ export type TreeShape = {
   readonly nodes: readonly NodeName[];
   /** The width of the longest name. */
   readonly nameColumns: number;
+  /** The same without the folded services, which may use the column of the needs. */
+  readonly mainNameColumns?: number;
+  /** The width of the longest first need, with the count of the others. */
+  readonly shortNeedsColumns?: number;
   /** The width of the longest list of needs; 0 if no service needs another. */
   readonly needsColumns: number;
   readonly hasLevelNumbers: boolean;
@@ -83,6 +88,7 @@ const GUIDE_WIDTH = 2;
 /** The cursor, the gap after the name, and the right margin. */
 const MARGINS = 3;
 export const CURVE_COLUMNS = 11;
+const LEVEL_COLUMNS = 'LEVEL '.length;
 const VERSION_COLUMNS = 9;
 const NAME_WIDTH = { min: 12, usual: 20, max: 50 };
 const NEEDS_WIDTH = { min: 10, usual: 19, wide: 26, max: 56 };
@@ -144,22 +150,32 @@ const isMeasured = (measured: TreeShape['measured'], name: keyof Figures): boole
 
 /** The columns of the tree in a terminal that is `columns` wide. The statements are in the order of importance. */
 export const treeColumns = (shape: TreeShape, columns: number): TreeColumns => {
-  const { nodes, nameColumns, needsColumns, measured } = shape;
+  const {
+    nodes,
+    nameColumns,
+    mainNameColumns = nameColumns,
+    needsColumns,
+    shortNeedsColumns = 0,
+    measured,
+  } = shape;
   // `take` reserves a width if all of it fits. `grow` widens a column as far as the remaining space allows.
   const { take, grow } = createWidthBudget(columns - MARGINS);
   const takeFigures = (...names: readonly UnitFigure[]) =>
     names.filter((figure) => isMeasured(measured, figure) && take(UNIT_COLUMNS[figure].width));
   const layout = nodeLayout(nodes);
-  const level = shape.hasLevelNumbers ? grow(0, 2) : 0;
-  let name = grow(0, Math.min(Math.max(nameColumns, NAME_WIDTH.min), NAME_WIDTH.usual));
+  const level = shape.hasLevelNumbers ? grow(0, LEVEL_COLUMNS) : 0;
+  let name = grow(0, Math.min(Math.max(mainNameColumns, NAME_WIDTH.min), NAME_WIDTH.usual));
   let state = grow(0, STATE_WIDTH.min);
   const hasCells = layout === 'cells' && take(nodes.length * (narrowestCell(nodes) + 1));
   let exceptions = layout === 'exceptions' ? grow(0, EXCEPTIONS_WIDTH.min) : 0;
   const figures = takeFigures('errors');
   if (exceptions > 0) exceptions = grow(exceptions, EXCEPTIONS_WIDTH.usual);
   const needsUpTo = (max: number): number =>
-    needsColumns === 0 ? 0 : Math.min(max, Math.max(needsColumns, width('NEEDS')) + NEEDS_GAP);
-  let needs = take(needsUpTo(NEEDS_WIDTH.min)) ? needsUpTo(NEEDS_WIDTH.min) : 0;
+    needsColumns === 0 ? 0 : Math.min(max, Math.max(needsColumns, width('USES')) + NEEDS_GAP);
+  const minNeeds = needsUpTo(
+    Math.min(NEEDS_WIDTH.usual, Math.max(NEEDS_WIDTH.min, shortNeedsColumns + NEEDS_GAP)),
+  );
+  let needs = take(minNeeds) ? minNeeds : 0;
   needs = grow(needs, needsUpTo(NEEDS_WIDTH.usual));
   figures.push(...takeFigures('requests', 'memory', 'cpu', 'p95'));
   state = grow(state, STATE_WIDTH.usual);
@@ -221,22 +237,28 @@ export const treeColumnsOf = (state: AppState, columns: number): TreeColumns => 
   const { topology, inventory, ui, versions = [] } = state;
   const { sort } = treeFrame(ui);
   const isByLevel = ui.treeMode === 'levels';
+  const hasLevelNumbers = isByLevel && topology.levels.some((level) => isUnnamedLevel(topology, level));
   const indentedServices = isByLevel
-    ? topology.services.map(({ name }) => ({ name, depth: 1 }))
+    ? topology.services.map(({ name, level }) => ({
+        name,
+        depth: Number(!topology.isDiscovered || level === SYSTEM_LEVEL),
+      }))
     : indentByDependency(dependencyForest(topology));
-  const jobs = jobSummariesOf(displayedCluster(state)).flatMap(({ name, isFolded }) =>
-    isFolded ? [] : { name, depth: 1 },
+  const jobs = jobSummariesOf(displayedCluster(state)).flatMap((job) =>
+    job.isFolded ? [] : { name: job.name, depth: 1 },
   );
+  const foldedNames = new Set(topology.services.filter(isFolded).map(({ name }) => name));
+  const allNeeds = [...needsByServiceOf(state).values()];
   const shape: TreeShape = {
     nodes: inventory.nodes.map(({ name }) => name),
     nameColumns: nameColumnsOf([...indentedServices, ...jobs], inventory.nodes),
-    needsColumns: Math.max(
-      0,
-      ...needsByServiceOf(state)
-        .values()
-        .map((needs) => width(needsText(needs))),
+    mainNameColumns: nameColumnsOf(
+      [...indentedServices.filter(({ name }) => !foldedNames.has(name)), ...jobs],
+      inventory.nodes,
     ),
-    hasLevelNumbers: isByLevel && topology.levels.some((level) => isUnnamedLevel(topology, level)),
+    shortNeedsColumns: Math.max(0, ...allNeeds.map((needs) => width(needsForms(needs)[0] ?? ''))),
+    needsColumns: Math.max(0, ...allNeeds.map((needs) => width(needsText(needs)))),
+    hasLevelNumbers,
     hasVersions: [...versions].some(([, nodeVersions]) => nodeVersions.units.some((unit) => unit.package)),
     measured: measuredFigures(state),
   };

@@ -11,18 +11,17 @@ import { instanceSubject, nodeSubject, type Subject } from '../../model/finding.
 import { isStandby } from '../../model/lookup.ts';
 import { listNames } from '../../model/text/name-lists.ts';
 import { plural } from '../../model/text/phrases.ts';
-import type { ServiceName } from '../../model/topology.ts';
 import { aggregateFigures, instanceFiguresOf } from '../../state/figures.ts';
 import type { JobSummary } from '../../state/job-summaries.ts';
 import { repeatsHeadline } from '../../state/said-once.ts';
 import { markOf, shownHealthOf, wordOf } from '../../state/shown-health.ts';
 import { type AppState, displayedData } from '../../state/state.ts';
-import { needsByServiceOf, relativesOf } from '../../state/tree/needs.ts';
+import { needsByServiceOf } from '../../state/tree/needs.ts';
 import type { ServiceRow, TreeRow } from '../../state/tree/rows.ts';
 import { drawnSamples, trendOf } from '../../state/trends.ts';
 import { versionText } from '../../state/versions.ts';
 import { FigureCells } from '../figures.tsx';
-import { Cell, Span, type SpanProps, Spans } from '../parts/text.tsx';
+import { Span, type SpanProps, Spans } from '../parts/text.tsx';
 import { width } from '../text.ts';
 import { displayedVerdict, instanceCell, isNodeDead } from '../verdict-labels.ts';
 import { NEEDS_GAP, type NodeCells, type TreeColumns, VERDICT_COLUMNS } from './columns.ts';
@@ -142,20 +141,6 @@ const GLYPH_COLUMNS = 2;
 /** The blanks before the aside, which is a faint note in the unused part of the STATE column. */
 const ASIDE_GAP = 2;
 
-/** Marks a service that the selected one needs, or that needs the selected one. */
-const RelationMark = ({ service }: { readonly service: ServiceName }) => {
-  const { symbols } = useTheme();
-  const mark = useSelector((state) => {
-    const relatives = relativesOf(state);
-    if (relatives?.dependants.includes(service)) return symbols.dependant;
-    return relatives?.needed.includes(service) ? symbols.needed : ' ';
-  }, 'cursor');
-  return <Cell tone="key">{mark}</Cell>;
-};
-
-export const gutterOf = (row: TreeRow) =>
-  row.kind === 'service' && <RelationMark service={row.service.name} />;
-
 const Service = ({ row: evaluatedRow, columns }: RowProps<ServiceRow>) => {
   const shown = useSelector(shownHealthOf);
   const row = useMemo(() => shownServiceRow(shown, evaluatedRow), [shown, evaluatedRow]);
@@ -177,9 +162,11 @@ const Service = ({ row: evaluatedRow, columns }: RowProps<ServiceRow>) => {
         branch={branchText(row, isMarked, useTheme())}
         name={row.service.name}
         isPlain={verdict === 'ok' || acknowledgement !== undefined}
-        width={nameColumns}
+        width={nameColumns + (needs.length === 0 ? columns.needs : 0)}
       />
-      {columns.needs > 0 && <Span width={columns.needs} text={needsText(needs, columns.needs - NEEDS_GAP)} />}
+      {columns.needs > 0 && needs.length > 0 && (
+        <Span width={columns.needs} text={needsText(needs, columns.needs - NEEDS_GAP)} />
+      )}
       <Mark
         verdict={markOf(row.state)}
         isAcknowledged={acknowledgement !== undefined}

@@ -105,11 +105,9 @@ export const serviceStateText = (app: AppState, row: ServiceRow, columns: number
   return shorterForms.find(fits) ?? lastResort;
 };
 
-/** The number of an unnamed level, which stands before its first service. */
+/** The number of an unnamed level, which stands before its first service, below the middle of its heading. */
 export const levelNumberText = (row: TreeRow): string =>
-  row.kind === 'service' && (row.prefix[0] === 'first' || row.prefix[0] === 'only')
-    ? `${row.service.level}`
-    : '';
+  row.kind === 'service' && row.beginsLevel ? `${row.service.level}`.padStart(3) : '';
 
 /** The reason of an instance, or only its label if the headline has that reason. */
 const briefReason = (state: AppState, { reason, label }: InstanceState): string => {
@@ -179,13 +177,11 @@ export const nodeGroups = (instances: readonly InstanceState[], cluster: Cluster
 
 /** Returns a row's guide lines and fold mark. In the dependency tree, the line shows a hard or soft dependency. */
 export const branchText = (row: TreeRow, isMarked: boolean, { symbols }: Theme): string => {
-  const { top, tee, end, down, hard, soft } = symbols.branch;
+  const { tee, end, down, hard, soft } = symbols.branch;
   const edge = row.kind === 'service' ? row.edge : undefined;
   let connector = symbols.rule;
   if (edge !== undefined) connector = isHardDependency({ by: edge }) ? hard : soft;
   const guides = {
-    first: `${top}${connector}`,
-    only: `${connector}${connector}`,
     tee: `${tee}${connector}`,
     corner: `${end}${connector}`,
     line: `${down} `,

@@ -3,14 +3,14 @@
 import { useCluster } from '../../hooks/use-cluster.ts';
 import { useDerived, useSelector } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
-import { treeRowsOf } from '../../state/rows.ts';
+import { entryRowId, treeRowsOf } from '../../state/rows.ts';
 import { FigureCells } from '../figures.tsx';
 import { Row, Stack } from '../parts/boxes.tsx';
 import { EmptyList, List } from '../parts/list.tsx';
 import { Paragraph, Span, Spans } from '../parts/text.tsx';
 import { isNodeDead } from '../verdict-labels.ts';
 import { type TreeColumns, treeColumnsOf } from './columns.ts';
-import { gutterOf, TreeCells } from './tree-rows.tsx';
+import { TreeCells } from './tree-rows.tsx';
 
 const Heading = (columns: TreeColumns) => {
   const { level, name, needs, state, cells, exceptions } = columns;
@@ -19,8 +19,8 @@ const Heading = (columns: TreeColumns) => {
   return (
     <Row paddingLeft={1}>
       <Spans>
-        <Span width={level + name} gap={1} tone="column" text={level > 0 ? 'LEVEL SERVICE' : 'SERVICE'} />
-        <Span width={needs} tone="column" text="NEEDS" />
+        <Span width={level + name} gap={1} tone="column" text={level > 0 ? 'LEVEL   SERVICE' : 'SERVICE'} />
+        <Span width={needs} tone="column" text="USES" />
         <Span
           width={state}
           gap={cells || exceptions > 0 ? 1 : 0}
@@ -62,7 +62,9 @@ const Remedy = ({ children }: { readonly children: string }) => {
 
 /** Shows the headings and the rows of the tree, in no more rows than they need. */
 export const Tree = () => {
-  const { remedy } = useCluster().headline;
+  const cluster = useCluster();
+  const { remedy } = cluster.headline;
+  const entryId = entryRowId(cluster);
   const viewport = useViewport();
   const isEmpty = useSelector(({ topology }) => topology.services.length === 0);
   const rows = useSelector(treeRowsOf);
@@ -81,7 +83,7 @@ export const Tree = () => {
           items={rows}
           idOf={({ id }) => id}
           isHeading={({ kind }) => kind === 'level' || kind === 'jobs'}
-          gutterOf={gutterOf}
+          isPinned={({ id }) => id === entryId}
           rows={listRows}
         >
           {(row) => <TreeCells row={row} columns={columns} />}

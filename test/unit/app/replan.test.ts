@@ -8,12 +8,13 @@ import { planRequest } from '../../../src/act/rollout/fix.ts';
 import { replanWhileConfirming } from '../../../src/app/replan.ts';
 import { systemClock } from '../../../src/lib/clock.ts';
 import type { SshState } from '../../../src/model/observation.ts';
-import type { RolloutPlan } from '../../../src/model/rollout.ts';
+import type { PlanRequest, RolloutPlan } from '../../../src/model/rollout.ts';
 import { planOf } from '../../../src/state/dialog.ts';
 import { press } from '../../../src/state/keys/resolve.ts';
 import type { AppStore } from '../../../src/state/store.ts';
 import { dialogEntries } from '../../../src/views/confirm/confirmation.ts';
 import { footerKeys } from '../../../src/views/frame/footer-keys.ts';
+import { mount } from '../../helpers/mount.tsx';
 import { planInDialog, withPlanner } from '../../helpers/planner.ts';
 import { sampleStore } from '../../helpers/sample-cluster.ts';
 import { waitFor } from '../../helpers/wait-for.ts';
@@ -200,3 +201,54 @@ it.each([
     expect(confirmsWithKeys()).toBe(isExpectedToRun);
   },
 );
+
+/** Opens a restart whose nodes are still being checked, lets the operator read it, and says yes. */
+const confirmDuringChecks = () => {
+  const confirmation = openConfirmation();
+  const { store, pauseTyping, confirmsWithKeys } = confirmation;
+  store.dispatch({ kind: 'plan-verifying', awaitsNodes: true });
+  expect(confirmsWithKeys()).toBe(false);
+  expect(store.getState().ui.notice?.text).toContain('too early');
+  pauseTyping();
+  expect(confirmsWithKeys()).toBe(false);
+  expect(mount(store).text()).toContain('Confirmed. It runs as soon as the nodes are checked.');
+  const ranPlans: RolloutPlan[] = [];
+  store.onEffect((effect) => effect.kind === 'run-plan' && ranPlans.push(effect.plan));
+  store.dispatch({ kind: 'plan-verifying', awaitsNodes: false });
+  return { ...confirmation, ranPlans };
+};
+
+it('a yes that comes while the nodes are checked runs the plan when they show nothing new', () => {
+  const { first, pauseTyping, ranPlans } = confirmDuringChecks();
+  pauseTyping();
+  expect(ranPlans).toEqual([first]);
+});
+
+it('a yes that comes while the nodes are checked runs nothing if they show a hazard, which then comes first', () => {
+  const { store, first, replacePlan, pauseTyping, ranPlans } = confirmDuringChecks();
+  const steps = first.steps.map((step) => ({
+    ...step,
+    plan: { ...step.plan, hazards: ['it may not come back'] },
+  }));
+  replacePlan({ steps });
+  pauseTyping();
+  pauseTyping();
+  expect(ranPlans).toEqual([]);
+  expect(mount(store).text()).toMatch(
+    /! New: it may not come back.*Nothing was run\. The plan has changed/su,
+  );
+});
+
+it('an open confirmation keeps its order, although a new plan would begin with another node', async () => {
+  const { store, first, replacePlan } = openConfirmation();
+  const [one, other, ...rest] = first.steps;
+  if (one === undefined || other === undefined) throw new Error('the plan has too few steps');
+  replacePlan({ steps: [other, one, ...rest], why: 'to be replaced' });
+  const plan = (request: PlanRequest) =>
+    planRequest({ ...request, cluster: store.getState().cluster, sudo: true });
+  onTestFinished(replanWhileConfirming(store, plan, systemClock));
+  setSshState(store, { state: 'up', sinceMs: 1 });
+  const displayedPlan = () => (store.getState().ui.dialog as { plan: RolloutPlan }).plan;
+  await waitFor(() => expect(displayedPlan().why).toBe(first.why));
+  expect(displayedPlan().steps.map((step) => step.plan.target.node)).toEqual(['node03', 'node02', 'node01']);
+});

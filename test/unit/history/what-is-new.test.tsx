@@ -6,8 +6,8 @@ import { topNews } from '../../../src/history/what-is-new.ts';
 import type { NewLine } from '../../../src/model/log.ts';
 import type { Observation } from '../../../src/model/observation.ts';
 import type { Effect } from '../../../src/state/effects.ts';
+import { newsOf } from '../../../src/state/news.ts';
 import { isPaneImportant, paneRowsOf } from '../../../src/state/pane/layout.ts';
-import { newsOf } from '../../../src/state/rows.ts';
 import { openScreen } from '../../helpers/frame.tsx';
 import { mount } from '../../helpers/mount.tsx';
 import { sampleStore } from '../../helpers/sample-cluster.ts';
@@ -32,7 +32,7 @@ it('shows a new line on a quiet day without a key, once for all nodes, and statu
   const lines = [{ text: 'Worker 7 suspended', count: 2 }];
   const store = storeWith('healthy', { node01: lines, node02: [{ text: 'Worker 9 suspended' }] });
   expect(mount(store, 120, 40).text()).toMatch(
-    /\[what is new\] │ chainfire: .*\n [\d:]{8} +node\[01-02\] +iam +Worker 7 suspended +3 times\n/u,
+    /─ what is new .*\n [\d:]{8} +node\[01-02\] +iam +Worker 7 suspended +3 times\n/u,
   );
   expect(statusText(store.getState().cluster)).toMatch(/What is new\n.*iam +Worker 7 suspended \(3 times\)/u);
 });
@@ -52,27 +52,29 @@ it('status lists an ordinary line that keeps repeating, however many errors have
 });
 
 it.each([
-  ['healthy', false],
-  ['quorum-lost', true],
-] as const)('a new error is bold only during a problem: %s', async (sample, isBold) => {
+  ['healthy', { bold: false, color: undefined }],
+  ['quorum-lost', { bold: true, color: 0xd9_48_0f }],
+] as const)('a new error has a colour only during a problem: %s', async (sample, style) => {
   const store = storeWith(sample, { node01: [{ text: 'Worker suspended', priority: 3 }] });
   const screen = await openScreen(store, 120, 40, { ascii: false, color: 'truecolor' });
   onTestFinished(screen.close);
-  expect(screen.find('Worker suspended')).toMatchObject({ bold: isBold, color: 0xd9_48_0f });
+  expect(screen.find('Worker suspended')).toMatchObject(style);
 });
 
 it('gives a low pane to the selected row on a quiet day, but not in an incident', () => {
   const lines = { node01: [{ text: 'Worker suspended' }] };
-  expect(mount(storeWith('healthy', lines), 120, 28).press('j')).not.toContain('Worker suspended');
+  expect(mount(storeWith('healthy', lines), 120, 26).press('j')).not.toContain('Worker suspended');
   expect(mount(storeWith('quorum-lost', lines), 120, 40).press('j')).toContain('Worker suspended');
 });
 
 it.each([
-  [120, 40, /─ what is new ─+\n.*Worker suspended\n.*\n─ .*flaredb: +\[\w+\]/u],
-  [164, 28, /─ what is new ─+ ─ .*flaredb: +\[\w+\].*\n.*Worker suspended/u],
-])('shares a pane of a terminal of %ix%i with the selected row', (columns, rows, expected) => {
+  [120, 40],
+  [164, 32],
+])('shares a pane of a terminal of %ix%i with the selected row', (columns, rows) => {
   const store = storeWith('healthy', { node01: [{ text: 'Worker suspended' }] });
-  expect(mount(store, columns, rows).press('j')).toMatch(expected);
+  expect(mount(store, columns, rows).press('j')).toMatch(
+    /─ what is new .*\n.*Worker suspended\n─ flaredb: +\[\w+\]/u,
+  );
 });
 
 it('gives the list rows of the tree at 80x24 only while the header names no cause', () => {

@@ -2,6 +2,7 @@
 
 import { expect, it } from 'vitest';
 import { shownLine, shownText } from '../../../src/logs/shown-line.ts';
+import { logTone } from '../../../src/views/log-format.ts';
 import { logEntry } from '../../helpers/log-batches.ts';
 
 const lineOf = (text: string, priority = 6) => logEntry(0, text, { priority }).line;
@@ -67,4 +68,15 @@ it('an error that quotes a successful request is shown as an error, but a path i
 it('the words of a failure make a line an error, unless it has the priority debug', () => {
   const text = "Could not set limit for 'core' to soft=0, hard=-1: Operation not permitted";
   expect([6, 7].map((priority) => shownLine(lineOf(text, priority)).severity)).toEqual([3, 7]);
+});
+
+it.each([
+  ['404', '0.002', 'plain'],
+  ['200', '0.900', 'plain'],
+  ['101', '60.000', 'plain'],
+  ['200', '3.600', 'degraded'],
+  ['499', '0.500', 'degraded'],
+  ['502', '0.002', 'down'],
+])('a request with the status %s that took %s s has the tone %s', (status, seconds, tone) => {
+  expect(logTone(lineOf(`${CLIENT} "GET /a HTTP/1.1" ${status} 5 "-" "-" rt=${seconds}`))).toBe(tone);
 });

@@ -35,7 +35,7 @@ it('a routine restart admits an unknown impact only in full, below the reason wh
   const cluster = smallCluster();
   expect(restartLines(cluster)).not.toContain(UNKNOWN);
   expect(restartLines(cluster, 'full').join('\n')).toMatch(
-    /^This needs no typed name, because .*impact on users/su,
+    /^No outage is expected, because .*This needs no typed name, because .*impact on users/su,
   );
 });
 
@@ -55,8 +55,8 @@ it.each([
 ] as const)('the effect of a %s does not read as the present state', (verb, expected) => {
   const cluster = smallCluster();
   const plan = { ...rolloutOfOne(planOn(cluster, verb)), users: ['PHP is degraded.'] };
-  expect(linesOf(cluster, plan)[0]).toBe(expected);
-  expect(linesOf(cluster, plan, 'full')[0]).toBe(expected);
+  expect(linesOf(cluster, plan)).toContain(expected);
+  expect(linesOf(cluster, plan, 'full')).toContain(expected);
 });
 
 const NO_VOTES = { service: 'db', expected: 3, needed: 2, now: 0, during: 0, after: 1, breaks: true };

@@ -15,7 +15,6 @@ import { caseCount } from '../../helpers/cases.ts';
 import { mount, textOf } from '../../helpers/mount.tsx';
 import { withPlanner } from '../../helpers/planner.ts';
 import { type Situation, sampleStore } from '../../helpers/sample-cluster.ts';
-import { CONTROL_PLANE_FAILS } from '../../helpers/screen-text.ts';
 
 const CTRL_Y = '\u0019';
 const ARROW_DOWN = '\u001b[B';
@@ -70,30 +69,33 @@ describe('a confirmation', () => {
     },
   );
 
-  it('the confirmation of a safe restart shows user impact, quorum, effect and main command, and Tab reveals the other commands', () => {
+  it('the confirmation of a safe restart shows user impact, effect and main command, and Tab reveals the votes and the other commands', () => {
     const { text, press } = mount(createStoreFrom(openConfirmation('healthy', RESTART_COMMANDS).state));
     expect([...text().matchAll(/^ │ (.*?) *│$/gmu)].map(([, line]) => line)).toEqual([
-      '✓ No impact is expected.',
-      '✓ Quorum will hold for chainfire and flaredb: 3 votes now, 2 during the',
-      '  action and 3 afterwards; 2 needed',
+      '✓ No impact is expected, because the quorum holds without it.',
       '  flaredb, iam and 3 boot steps will restart, too. It takes about 36 s.',
       '  node01$ sudo -n systemctl restart -- chainfire.service',
     ]);
-    expect(press('\t')).toMatch(/\$ ssh node01 .*reset-failed.* \$ ssh node01/su);
+    expect(press('\t')).toMatch(/3 votes now.*\$ ssh node01 .*reset-failed.* \$ ssh node01/su);
   });
 
-  it('a confirmation keeps the user impact, hazards, votes and command visible at 80×24 despite many side effects', () => {
+  it('a confirmation shows the user impact, the three worst warnings and the command, and counts the other warnings', () => {
     const { state, dialog } = openConfirmation('node-lost', RESTART_COMMANDS);
     const effects = Array.from({ length: 20 }, (_, index) => `effect ${index}`);
     const plan = {
       ...dialog.plan,
       steps: dialog.plan.steps.map((step) => ({
         ...step,
-        plan: { ...step.plan, hazards: ['one', 'two'], effects },
+        plan: {
+          ...step.plan,
+          hazards: ['minor', 'grave', 'fatal'],
+          harms: ['other', 'outage', 'data'] as const,
+          effects,
+        },
       })),
     };
     expect(mount(createStoreFrom(withUi(state, { dialog: { ...dialog, plan } }))).text()).toMatch(
-      /! The temporary effect would be: New VMs.*! one.*! two.*LOST for chainfire.*more lines.*node01\$.*Type "chainfire"/su,
+      /✖ Users will have an outage .*new VMs.*! fatal.*LOST for chainfire.*! grave[^!]*node01\$.*Type "chainfire".*tab 21 more warnings/su,
     );
   });
 
@@ -109,19 +111,15 @@ describe('a confirmation', () => {
     return { screen, runs: runEffects };
   };
 
-  it('a confirmation does not accept Ctrl-Y until every hazard and the command have been displayed', async () => {
+  it('a confirmation does not accept Ctrl-Y until it has displayed the impact, the worst warning and the command', async () => {
     await fc.assert(
       fc.property(
         fc.integer({ min: 40, max: 100 }),
         fc.integer({ min: 15, max: 30 }),
-        fc.nat(20),
+        fc.integer({ min: 1, max: 40 }),
         (columns, rows, count) => {
-          const markers = Array.from({ length: count }, (_, index) => `<${index}>`);
-          const { screen, runs: runEffects } = withHazards(
-            markers.map((mark) => `a unit may be stopped for good ${mark}`),
-            columns,
-            rows,
-          );
+          const words = Array.from({ length: count }, (_, index) => `<word${index}>`);
+          const { screen, runs: runEffects } = withHazards([words.join(' '), 'another'], columns, rows);
           let displayedText = '';
           for (let page = 0; page < 100 && runEffects.length === 0; page += 1) {
             displayedText += screen.text();
@@ -129,27 +127,32 @@ describe('a confirmation', () => {
           }
           screen.unmount();
           expect(runEffects).toHaveLength(1);
-          for (const text of [...markers, 'impact', 'votes', 'chainfire.service'])
-            expect(displayedText).toContain(text);
+          for (const text of [...words, 'impact', 'chainfire.service']) expect(displayedText).toContain(text);
         },
       ),
       {
         numRuns: caseCount(40),
         examples: [
-          [40, 15, 0],
-          [40, 15, 3],
-          [80, 24, 20],
+          [40, 15, 1],
+          [40, 15, 40],
+          [80, 24, 40],
         ],
       },
     );
   });
 
-  it('a confirmation asks the operator to scroll if Ctrl-Y is pressed before all hazards were displayed', () => {
-    const { screen } = withHazards(
-      Array.from({ length: 20 }, (_, index) => `hazard ${index}`),
-      80,
-      24,
-    );
+  it('a confirmation has twelve lines at most, and Tab shows every warning that it has left out', () => {
+    const hazards = Array.from({ length: 20 }, (_, index) => `a unit may be stopped for good <${index}>`);
+    const { screen } = withHazards(hazards, 80, 24);
+    const [dialogText = ''] = /╭.*╯/su.exec(screen.text()) ?? [];
+    expect(dialogText.split('\n').length).toBeLessThanOrEqual(12);
+    expect(dialogText).toMatch(/<0>.*<1>.*<2>[^<]*tab 17 more warnings/su);
+    const pages = [screen.press('\t'), screen.press(ARROW_DOWN), screen.press(ARROW_DOWN)].join('');
+    expect(hazards.filter((hazard) => !pages.includes(hazard))).toEqual([]);
+  });
+
+  it('a confirmation asks the operator to scroll if Ctrl-Y is pressed before its summary was displayed', () => {
+    const { screen } = withHazards(['a long hazard '.repeat(30)], 40, 15);
     expect(screen.press(CTRL_Y)).toContain('Read the rest first: press ↓.');
   });
 
@@ -166,7 +169,7 @@ describe('a confirmation', () => {
     const { state, dialog } = openConfirmation('node-lost', RESTART_COMMANDS);
     expect(describeDialog(state, dialog).slice(1, -1)).toEqual([
       'Restart chainfire on node01?',
-      `Warning: The temporary effect would be: ${CONTROL_PLANE_FAILS}`,
+      expect.stringMatching(/^Danger: Users will have an outage for about 30 s: new VMs, /u),
       expect.stringMatching(
         /^Warning: Quorum would be LOST for chainfire and flaredb: 2 votes now, 1 during the action/u,
       ),
@@ -174,11 +177,11 @@ describe('a confirmation', () => {
       'State: ok, leader',
       expect.stringMatching(/^Command: ssh node01 .* iam-initial-setup\.service$/u),
       'Command: ssh node01 -- sudo -n systemctl restart -- chainfire.service',
-      'This would break the quorum. Type "chainfire" to continue:',
+      'Type "chainfire" to continue:',
     ]);
   });
 
-  it('a dangerous confirmation has a red double frame, but no failure colours for predicted failures', () => {
+  it('a dangerous confirmation has a red double frame, and only the marks of its lines have a colour', () => {
     const { state, dialog } = openConfirmation('healthy', ['view-nodes', 'stop']);
     const plain = createTheme({ ascii: false, color: 'none' });
     const red = { color: 'red' };
@@ -187,7 +190,10 @@ describe('a confirmation', () => {
     expect(text).toContain('Type "node01" to continue');
     const [title, ...lines] = text.split('\n');
     expect(title).toContain('\u001b[31m╔═');
-    const textInFrame = lines.slice(0, -1).join('\n').replaceAll('\u001b[31m║\u001b[39m', '');
+    const textInFrame = lines
+      .slice(0, -1)
+      .join('\n')
+      .replaceAll(/\u001b\[31m[║✖!]\u001b\[39m/gu, '');
     expect(textInFrame).not.toContain('\u001b');
   });
 });

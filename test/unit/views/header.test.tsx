@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import type { CauseParts } from '../../../src/model/cluster.ts';
 import type { AppState } from '../../../src/state/state.ts';
 import { Header } from '../../../src/views/frame/header.tsx';
-import { StatusLines } from '../../../src/views/frame/status-lines.tsx';
+import { StatusLine } from '../../../src/views/frame/status-lines.tsx';
 import { mount, textOf } from '../../helpers/mount.tsx';
 import { sampleStore } from '../../helpers/sample-cluster.ts';
 import { FIRST_STEP, pattern } from '../../helpers/screen-text.ts';
@@ -74,7 +74,7 @@ it('lists a lesser fault below the cause of a lost quorum, and counts it in the 
 
 it('shows an earlier incident with the command that opens it', () => {
   const text = (earlierIncident: AppState['earlierIncident'], columns: number): string =>
-    textOf(<StatusLines />, { ...healthy, earlierIncident }, { columns });
+    textOf(<StatusLine />, { ...healthy, earlierIncident }, { columns });
   const fromMs = Date.UTC(2026, 10, 23, 3);
   const sentence = 'Chainfire has lost its quorum: 1 of 3 votes, 2 needed.';
   const earlierIncident = { fromMs, toMs: fromMs + 180_000, sentence };

@@ -21,7 +21,8 @@ describe('the key overview', () => {
     press(store, ['?']);
     const lines = helpLines(store);
     expect(lines[0]).toBe('HELP  enter explains keys');
-    expect(lines.join(' ')).toMatch(/\br restart .*In the palette: .*reload/u);
+    expect(lines[1]).toMatch(/^Find the cause +Read logs +Repair +Maintain /u);
+    expect(lines[2]).toMatch(/ L logs +r restart +:drain /u);
     const narrowLines = helpLines(store, 80);
     expect(narrowLines.length).toBeLessThanOrEqual(18);
     expect(narrowLines.join('')).not.toContain('…');

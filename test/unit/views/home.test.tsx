@@ -102,22 +102,11 @@ it('a filter stays in the view in which it was typed', () => {
 });
 
 describe('who needs whom', () => {
-  const markedServices = (frame: string): readonly string[] =>
-    [...frame.matchAll(/^([▲▼]).*▸ (\w+)/gmu)].map(([, mark, name]) => `${mark} ${name}`);
-
-  it('each row names what its service needs, and counts the names that do not fit', () => {
+  it('each row names the services that it uses', () => {
     expect(mount(sampleStore('healthy'), 120, 40).text()).toMatch(
-      /▸ iam +flaredb +● ok[\s\S]*▸ k8shost +wants chainfire, novanet +● ok/u,
+      /▸ iam +flaredb +● ok[\s\S]*▸ k8shost +chainfire, novanet +● ok/u,
     );
-    expect(mount(sampleStore('healthy')).text()).toMatch(/▸ k8shost +wants chainfire \+1 +● ok/u);
-  });
-
-  it('marks show what the selected service needs and what needs it, directly or not, but not what only wants it', () => {
-    const screen = mount(sampleStore('healthy'), 120, 40);
-    expect(markedServices(screen.text())).toEqual(['▼ flaredb', '▼ iam']);
-    const onFlaredb = screen.press('j');
-    expect(markedServices(onFlaredb)).toEqual(['▲ chainfire', '▼ iam']);
-    expect(onFlaredb).toContain('▲ needed by flaredb  ▼ needs flaredb');
+    expect(mount(sampleStore('healthy')).text()).toMatch(/▸ k8shost +chainfire, novanet +● ok/u);
   });
 
   it('d draws the tree by dependency, and by level again', () => {
@@ -199,7 +188,7 @@ describe('a dependency level in the tree', () => {
     const screen = mount(createStoreFrom({ ...state, topology, cluster }));
     const text = screen.text();
     expect(text).toMatch(
-      /LEVEL SERVICE .*\n❯1 ┬─▸ chainfire .*\n▼ {2}└─▸ flaredb .*\n▼2 ──▸ iam .*\n 3 ┬─▸ plasmavmc /u,
+      /LEVEL +SERVICE .*\n❯ +1 +▸ chainfire .*\n +▸ flaredb .*\n +2 +▸ iam .*\n +3 +▸ plasmavmc /u,
     );
     expect(text).not.toContain('Level');
     expect(screen.press(':', ...'level 2', '\r')).toMatch(/Level 2 +● ok.*Services\s+● iam/su);

@@ -37,7 +37,7 @@ const screenOf = (situation: Situation, columns: number, rows: number, fullNode?
 
 it('each of a few nodes has meters for its CPU, its memory and its fullest disk, and its uptime', () => {
   expect(screenOf('healthy', 120, 40)).toMatch(
-    /^ ● node02 +cpu 10 % ■·+ +mem 50 % ■+·+ +disk 80 % ■+·+ 2 GiB free in \/var +up 1 min$/mu,
+    /^ ● node02 +cpu +10 % ■·+ +mem +50 % ■+·+ +disk +80 % ■+·+ 2 GiB free in \/var +up 1 min$/mu,
   );
 });
 

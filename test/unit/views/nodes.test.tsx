@@ -28,15 +28,15 @@ const rowNames = (state: AppState): readonly string[] =>
 describe('the row of a node', () => {
   it('the row of a healthy node shows no latency', () => {
     const text = renderNodes(openNodesView('healthy'));
-    expect(text).toMatch(/node02 ● ok +ssh up(?: +●){9}\n/u);
+    expect(text).toMatch(/node02 ● ok +ssh up +chainfire +flaredb +iam /u);
     expect(text).not.toMatch(/\d ms/u);
   });
 
   it('the row of a dead node has the failure colour, and the row of a healthy node is green', async () => {
     const screen = await openScreen(openNodesView('node-lost'), 80, 24);
-    expect(screen.text()).toMatch(/node02 ✖ no reply ssh fails(?: +✖){9}\n/u);
-    expect(screen.find('✖   ✖').color).toBe(screen.find('✖ no reply').color);
-    expect(screen.find('✖   ✖').color).not.toBe(screen.find('NODE').color);
+    expect(screen.text()).toMatch(/node02 ✖ no reply ssh fails ✖ chainfire +✖ flaredb .*\+\d\n/u);
+    expect(screen.find('✖ chainfire').color).toBe(screen.find('✖ no reply').color);
+    expect(screen.find('✖ chainfire').color).not.toBe(screen.find('NODE').color);
     const node03Line = screen.lines().findIndex((line) => line.startsWith(' node03'));
     expect(screen.cell(node03Line, 8)).toMatchObject({ text: '●', color: GREEN });
     screen.close();

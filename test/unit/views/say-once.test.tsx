@@ -297,10 +297,10 @@ it('the tab "details" has the same place whether or not it is open by default', 
   expect(mount(store, 120, 40).text()).toContain(' details [log]');
 });
 
-it('the nodes view has a different heading for each service on one line, even at 80 columns', () => {
+it('the nodes view writes the names of services whole: as headings if they fit, and otherwise in each row', () => {
   const store = sampleStore('healthy');
   press(store, ['2']);
-  expect(mount(store, 80, 24).text()).toMatch(/ NODE .* cha flr iam pla nov fls fib lig k8s\n/u);
+  expect(mount(store, 80, 24).text()).toMatch(/ NODE .* SERVICES\n❯node01 .* chainfire +flaredb .* \+\d\n/u);
   expect(mount(store, 200, 40).text()).toMatch(/ NODE .* chainfire +flaredb .* lightningstor +k8shost\n/u);
 });
 

@@ -134,8 +134,8 @@ describe('the screen-reader mode', () => {
     const store = sampleStore('healthy');
     expect(announcementsAfter(store, '?').slice(0, 3)).toEqual([
       'HELP, enter explains keys',
-      'F fix, off',
-      'r restart',
+      'Find the cause',
+      'n next problem',
     ]);
     const descriptions = announcementsAfter(store, 'enter').join(' ');
     expect(descriptions).toContain('Follow the journal');

@@ -122,7 +122,7 @@ export const LOGS_KEYS = [
     chords: ['w'],
     command: 'logs-raw',
     title: 'raw',
-    help: 'Show the raw lines, with every prefix after the time, and wrap long ones; or only their messages again.',
+    help: "Show the raw lines, with every prefix after the time and with plasmatop's own checks, and wrap long ones; or only their messages again.",
     footer: true,
     titleNow: ({ logs }) => logs?.isRaw && 'messages',
     run: (state, logs) => withLogs(state, { isRaw: !logs.isRaw }),

@@ -17,10 +17,20 @@ import {
 } from '../../diagnose/world.ts';
 
 /** `needs` is the YAML list of web's dependencies. `checkedInvocation` is the run of lb whose files were checked. */
-type Setup = { readonly nodes?: number; readonly needs?: string; readonly checkedInvocation?: string };
+type Setup = {
+  readonly nodes?: number;
+  readonly needs?: string;
+  readonly checkedInvocation?: string;
+  readonly isReloaded?: boolean;
+};
 
 /** On node01, the configuration of lb has changed since its process started. */
-const clusterOf = ({ nodes = 2, needs = '[]', checkedInvocation = 'now' }: Setup = {}): Cluster => {
+const clusterOf = ({
+  nodes = 2,
+  needs = '[]',
+  checkedInvocation = 'now',
+  isReloaded,
+}: Setup = {}): Cluster => {
   const topology = topologyFromYaml(`{ name: x, services: [
     { name: lb, unit: lb.service, impact: [{ severity: degraded, text: Slow pages }] },
     { name: web, unit: web.service, needs: ${needs} }] }`);
@@ -32,7 +42,12 @@ const clusterOf = ({ nodes = 2, needs = '[]', checkedInvocation = 'now' }: Setup
     worldWithNodes(nodes, undefined, topology),
   );
   const parts = [
-    { path: '/etc/lb.cfg', role: 'configuration', isNewer: true },
+    {
+      path: '/etc/lb.cfg',
+      role: 'configuration',
+      isNewer: true,
+      ...(!isReloaded && { isUnloaded: true as const }),
+    },
     { path: '/usr/bin/lb', role: 'program' },
   ] as const;
   const response = { atMs: START_MS, units: [{ unit: 'lb.service', invocation: checkedInvocation, parts }] };
@@ -45,6 +60,10 @@ const warningTexts = (cluster: Cluster) =>
 const HAZARD = 'lb on node01 would start with changed files, and no other instance takes over if that fails';
 
 describe('a file that is newer than the process', () => {
+  it('a file that a reload has read gives no warning', () => {
+    expect(warningTexts(clusterOf({ isReloaded: true }))).toEqual([]);
+  });
+
   it('restarting a redundant instance whose configuration file has changed gives a warning, but requires no typed name', () => {
     expect(warningTexts(clusterOf())).toEqual(['/etc/lb.cfg is newer than the running process on node01']);
     expect(restartPlan(clusterOf()).confirmationText).toBeUndefined();

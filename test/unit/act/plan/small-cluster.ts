@@ -1,10 +1,11 @@
 /** Builds a small cluster from a few services and unit states, through the real diagnosis. */
 
 import { type PlanInput, planAction } from '../../../../src/act/plan/plan.ts';
+import { emptyFacts } from '../../../../src/facts/fold-facts.ts';
 import type { ActionTarget, Plan, Verb } from '../../../../src/model/action.ts';
 import type { Cluster } from '../../../../src/model/cluster.ts';
 import type { NodeUnits, Observation, UnitFacts, UnitSettings } from '../../../../src/model/observation.ts';
-import { stepByName } from '../../../../src/model/topology/graph.ts';
+import { expectedTargets, stepByName } from '../../../../src/model/topology/graph.ts';
 import { topologyFromYaml } from '../../diagnose/shop.ts';
 import {
   afterPolls,
@@ -44,12 +45,25 @@ export type Setup = {
   readonly snapshot?: Partial<NodeUnits>;
   /** Two by default. */
   readonly nodes?: number;
+  /** The nodes of the services that do not run on all. */
+  readonly placements?: Readonly<Record<string, readonly string[]>>;
   /** By instance, such as `app@node01`. All other units run and are enabled. */
   readonly units?: Readonly<Record<string, Partial<UnitFacts>>>;
   /** The settings on every node. The services' units have none unless they are listed. */
   readonly settings?: readonly UnitSettings[];
   readonly responses?: CheckResponder;
   readonly observations?: readonly Observation[];
+};
+
+const placed = (world: World, { placements }: Setup): World => {
+  if (placements === undefined) return world;
+  const nodes = world.inventory.nodes.map((node) => ({
+    ...node,
+    services: node.services.filter((name) => placements[name]?.includes(node.name) ?? true),
+  }));
+  const inventory = { ...world.inventory, nodes };
+  const targets = expectedTargets(world.topology, inventory);
+  return { ...world, inventory, targets, facts: emptyFacts(targets, nodes, START_MS) };
 };
 
 /** Returns the facts after a few polls, with ssh up and one systemd snapshot on every node. */
@@ -78,7 +92,11 @@ export const smallWorld = (setup: Setup = {}): World => {
   const topology = topologyFromYaml(
     JSON.stringify({ name: 'small', services: serviceDefinitions, firstBoot }),
   );
-  let world = afterPolls(afterPolls(worldWithNodes(nodes, undefined, topology), 1), 3, responses);
+  let world = afterPolls(
+    afterPolls(placed(worldWithNodes(nodes, undefined, topology), setup), 1),
+    3,
+    responses,
+  );
   for (let index = 1; index <= nodes; index += 1) {
     const node = nodeName(index);
     const facts = definitions.map((service) =>

@@ -94,8 +94,8 @@ describe('the order of a rollout', () => {
       { ...sampleStore('healthy').getState(), topology, cluster, facts: world.facts() },
       'full',
     ).map(({ text }) => text);
-    expect(confirmationLines).toContain(
-      '1. node03 (isolated leader)  2. node02 (follower)  3. node01 (leader)',
+    expect(confirmationLines.join('\n')).toMatch(
+      /^1 node03 \(isolated leader\) .*\n2 node02 \(follower\) .*\n3 node01 \(leader\) /mu,
     );
     expect(confirmationLines).toContain('chainfire has two leaders: these votes are not from one cluster');
   });

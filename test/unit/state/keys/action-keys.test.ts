@@ -30,7 +30,7 @@ test.each([[[...paletteKeys('reload')]], [['r', CTRL_E]]])(
   (keys) => {
     const { press } = mountWithUnits(() => ({ canReload: true }));
     const frame = press(...keys);
-    expect(frame).toMatch(/Reload chainfire on 3 nodes.*stops at the\W+first failure.*systemctl reload/su);
+    expect(frame).toMatch(/Reload chainfire on 3 nodes, one at a time.*systemctl reload/su);
   },
 );
 

@@ -5,7 +5,6 @@
 
 import { describe, expect, it } from 'vitest';
 import { rolloutOfOne } from '../../../../src/model/actions/rollouts.ts';
-import { canConfirm } from '../../../../src/state/dialog.ts';
 import type { Effect } from '../../../../src/state/effects.ts';
 import { paste, press, resolve } from '../../../../src/state/keys/resolve.ts';
 import { selectedRow } from '../../../../src/state/rows.ts';
@@ -129,13 +128,6 @@ describe('the confirmation', () => {
       expect(hasRunPlan(effects)).toBe(false);
     },
   );
-
-  it('a confirmation that awaits node checks cannot be accepted, and says that the nodes are being checked', () => {
-    const { dialog } = openConfirmation('healthy').store.getState().ui;
-    expect(canConfirm({ dialog: dialog && { ...dialog, awaitsNodes: true } })).toContain(
-      'still being checked',
-    );
-  });
 
   it('Ctrl-Y is refused as too early right after a confirmation opens, and runs the action after a pause in typing', () => {
     const { store, effects } = openConfirmation('healthy');
