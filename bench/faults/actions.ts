@@ -112,7 +112,7 @@ export const fix = async (
 ): Promise<ActionResult> => {
   session.type('F');
   await sleep(READING_MS);
-  // The console rejects a yes until it has checked the nodes, which takes longer while discovery runs.
+  // The checks of the nodes may add a name to type, and take longer while discovery runs.
   await session.until((screen) => !screen.includes('Ctrl-Y waits'), DECISION_MS);
   // It also rejects a yes that comes before the checked plan can have been read.
   await sleep(READING_MS);

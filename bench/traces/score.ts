@@ -4,8 +4,8 @@ import type { CauseLabel, Cluster, Headline, Verdict } from '../../src/model/clu
 import { type Finding, hasOnlyAnomaly, type Subject, subjectShortName } from '../../src/model/finding.ts';
 import { serviceByName } from '../../src/model/topology/graph.ts';
 import { systemdName } from '../../src/model/topology/service-units.ts';
-import { headerState } from '../../src/state/progress-banner.ts';
 import { newsOf } from '../../src/state/news.ts';
+import { headerState } from '../../src/state/progress-banner.ts';
 import type { AppState } from '../../src/state/state.ts';
 import { withoutNumbers } from '../faults/course.ts';
 import { showsEvidence } from './first-screen.ts';

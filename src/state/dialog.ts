@@ -48,6 +48,9 @@ export const confirmationIdentity = (dialog: Dialog): unknown =>
 /** True once the keyboard was quiet while this confirmation was shown, so that a yes is meant for it. */
 const isArmed = (dialog: Dialog): boolean => dialog.armedFor === confirmationIdentity(dialog);
 
+/** The title of the key for yes while the nodes are being checked. */
+export const WAITS_FOR_CHECKS = 'waits for the checks';
+
 const TOO_EARLY = 'The key came too early. Read the confirmation, and press it again.';
 
 /** True if a yes is meant for this confirmation, although it must wait for the checks or for the quiet after them. */

@@ -21,9 +21,6 @@ it('the healthy demo shows a hint about which key to try', async () => {
 it('the healthy demo opens with ten minutes of graphs, and without "no data"', async () => {
   const session = launch({ args: ['demo', '--scenario', 'steady'], columns: 280, rows: 40 });
   onTestFinished(session.dispose);
-  // The list of what is new takes the pane as soon as it has been read. At this width, four graphs fit beside the log.
-  await session.until(/are healthy.*\[what is new\]/su);
-  await session.press('tab');
   const text = await session.until(/are healthy.*CPU, peak \d.*memory, peak \d.*The last 10 min/su);
   expect(text).not.toContain('no data');
 });

@@ -22,7 +22,7 @@ const LOST_QUORUM_HEADER = patternWith(
  * test/sim/reference.test.ts checks that figure in virtual time.
  */
 const FAILING_REQUESTS = /^ {3}\d+ % of requests fail /mu;
-const TREE = /SERVICE +NEEDS +STATE/u;
+const TREE = /SERVICE +USES +STATE/u;
 
 it('the demo opens with a failing join that the hinted key repairs, and its palette starts other scenarios', async () => {
   const session = launch({ args: ['demo', '--speed', '8'], columns: 100, rows: 30 });

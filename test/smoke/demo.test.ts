@@ -39,7 +39,7 @@ it('the demo opens in colour, writes no state files, and restores the terminal o
   expect(session.output()).toContain('\u001b[38;2;');
   // The first q closes the view of the boot.
   await session.press('q');
-  await session.until(/SERVICE +NEEDS/u);
+  await session.until(/SERVICE +USES/u);
   await session.press('q');
   expect(await session.exited).toEqual({ code: 0, signal: undefined });
   expectNormalScreen(session);

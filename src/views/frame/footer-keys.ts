@@ -2,7 +2,7 @@
 
 import { interruptedText, remainingTargetsText } from '../../act/audit/interrupted.ts';
 import { isCustomCommandKey } from '../../state/custom-commands.ts';
-import { isRefused } from '../../state/dialog.ts';
+import { isRefused, WAITS_FOR_CHECKS } from '../../state/dialog.ts';
 import {
   availability,
   type Binding,
@@ -68,6 +68,7 @@ const UNLOCKS_SHORTLY = 'unlocks shortly';
 
 /** Why the key for yes does not work yet. */
 const confirmDisabledText = ({ ui: { dialog, unreadable } }: AppState): string => {
+  if (dialog?.awaitsNodes) return WAITS_FOR_CHECKS;
   if (dialog?.kind === 'confirm' && dialog.update === 'changed') return 'after enter';
   if (dialog?.kind === 'confirm' && dialog.typed !== (dialog.plan.confirmationText ?? ''))
     return 'after the name';

@@ -64,7 +64,7 @@ it('the key of a custom command opens a confirmation for the leader or all nodes
   const text = EXAMPLE.replace('[patroni]', '[chainfire]');
   const { store, screen } = consoleWith(text);
   expect(screen.text()).toContain('W switchover  B reboot');
-  expect(screen.press('W')).toMatch(/3 votes now, 2[\s│║]+during[\s│║]+the[\s│║]+action/u);
+  expect(screen.press('W', '\t')).toMatch(/3 votes now, 2[\s│║]+during[\s│║]+the[\s│║]+action/u);
   expect(planInDialog(store).target.node).toBe(
     store.getState().cluster.services.get('chainfire')?.quorum?.leader,
   );

@@ -12,6 +12,7 @@ import {
   toggleFullDetail,
   turnDialogPage,
   validateReason,
+  WAITS_FOR_CHECKS,
   withDialog,
 } from '../../dialog.ts';
 import { droppableFixDialog, fixWithoutSelectedStep, selectNextFixStep } from '../../fix-dialog.ts';
@@ -73,6 +74,7 @@ export const DIALOG_KEYS = [
     help: 'Run what the dialog shows. If it asks for a name, type the name first. A key that comes before the confirmation could be read is refused. One that comes while the nodes are being checked counts once they show nothing new.',
     risk: true,
     footer: true,
+    titleNow: ({ ui }) => ui.dialog?.awaitsNodes && WAITS_FOR_CHECKS,
     enabled: ({ ui }) => canConfirm(ui),
     run: confirm,
   },

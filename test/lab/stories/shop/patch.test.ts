@@ -56,13 +56,15 @@ const patchedNodes = (operator: OperatorHost): readonly Node[] =>
 it('one confirmation patches and reboots the three nodes, while a customer orders and loses no write', async () => {
   const operator = operatorWithoutConfig();
   const bootIdsBefore = await bootIds();
-  const screen = await operator.open(120, 50);
+  const screen = await operator.open(120, 70);
   await screen.until(/▸ etcd .*● ok, leader/u);
   await screen.until(/▸ patroni\S* .*● ok, (?:leader|primary)/u);
   await untilConnected(screen);
   await screen.press(...paletteKeys('etcd'), '!', 'sudo touch /run/reboot-required', 'enter');
   await screen.until(/one node at a time/u);
   await screen.press('ctrl-o');
+  await screen.until(/Patch .*one at a time/u);
+  await screen.press('tab');
   const confirmation = await screen.until(
     (text) => /Patch .*HAProxy drains each node.*Type "/su.test(text) && !text.includes('not been checked'),
   );

@@ -28,17 +28,17 @@ it('reboots the three members of etcd in turn, each after the one before it is b
   await Promise.all(nodes.map((node) => sh(node, rule)));
   const operator = operatorWithoutConfig();
   const bootIdsBefore = await bootIds();
-  const screen = await operator.open();
+  const screen = await operator.open(140, 60);
   await screen.until(/▸ etcd .*● ok, leader/);
 
   await untilConnected(screen);
   await screen.press(...paletteKeys('etcd'), ...paletteKeys('reboot 3 nodes'));
   // The only Redis runs on node03. Apart from that, the idle hosts have nothing to warn of.
+  await screen.until(/node03 .*Redis.*Type "node03"/su);
+  await screen.press('tab');
   const confirmation = unwrapText(
     await screen.until(
-      (text) =>
-        /last working instance of redis.*Type "node03"/su.test(text) &&
-        !/hazard|not been checked/u.test(text),
+      (text) => / 3 votes now.*Type "node03"/su.test(text) && !/hazard|not been checked/u.test(text),
     ),
   );
   await screen.press(...'node03');
@@ -71,6 +71,8 @@ it('the reboot confirmation warns of each service that may not start again', asy
   await sh('node01', 'systemctl disable etcd; systemctl enable --runtime etcd');
 
   await screen.press(...paletteKeys('etcd'), ...paletteKeys('reboot 3 nodes'));
+  await screen.until(/tab \d+ more warnings/u);
+  await screen.press('tab');
   const warnings = [
     /haproxy\.cfg is newer than the running process/u,
     /redis\S* on node03 would start with changed files/u,

@@ -55,10 +55,10 @@ const isReadOnly = (node: string): Promise<string> =>
 
 /** The level of a service in the tree, whose number stands before the level's first service. */
 const levelOf = (text: string, service: string): number =>
-  Number(new RegExp(`[\\s\\S]*^[ ❯](\\d) [┬─][\\s\\S]*?▸ (?:${service})`, 'm').exec(text)?.[1]);
+  Number(new RegExp(`[\\s\\S]*^[ ❯] +(\\d) +(?=▸)[\\s\\S]*?▸ (?:${service})`, 'm').exec(text)?.[1]);
 
 /**
- * Whether the tree has each service on a later level than its dependencies, which means that discovery has finished.
+ * Whether the tree has each service on a higher level than its dependencies, which means that discovery has finished.
  */
 const showsDependencyOrder = (text: string): boolean => {
   const [etcd, postgresql, nginx, haproxy] = ['etcd', 'postgresql|patroni', 'nginx', 'haproxy'].map((name) =>

@@ -50,6 +50,7 @@ it('shows versions, and finds what needs a restart, a reload or a reboot after a
   // No instance has started with the new program yet, so the restart needs the name.
   await session.until(/Type "php8\.2-fpm" to continue.*after the name/su);
   // Each new warning clears the typed name, so the files of both nodes and the load balancer must have been read.
+  await session.press('tab');
   await session.until(
     /cannot drain.*After the confirmation, \S+ -t .*newer than the running process on node01, node02/su,
   );

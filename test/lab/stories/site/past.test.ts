@@ -15,7 +15,7 @@ const editPages = async (edit: string): Promise<void> => {
 const openAtSlowdown = async (operator: OperatorHost) => {
   const screen = await operator.open(120, 50);
   await screen.until(HEALTHY);
-  await screen.press('t', 't');
+  await screen.press('t');
   await screen.until(/p95, peak [3-9]\.\d s.*The last hour/su);
   return screen;
 };
