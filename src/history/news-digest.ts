@@ -6,14 +6,19 @@
 import { isWorse } from '../diagnose/health/rollup.ts';
 import { jobsOf } from '../diagnose/signals/jobs.ts';
 import type { Cluster, ClusterEvent } from '../model/cluster.ts';
-import { isProblemVerdict } from '../model/lookup.ts';
+import { groupsOf } from '../model/collections.ts';
+import { changesOn, isProblemVerdict } from '../model/lookup.ts';
+import { splitInstanceId } from '../model/resource-ref.ts';
 import { sortByScores } from '../model/sort-by-scores.ts';
 import { formatAge } from '../model/text/durations.ts';
+import { plural } from '../model/text/phrases.ts';
+import { allDependencies } from '../model/topology/graph.ts';
+import type { Topology } from '../model/topology.ts';
 import { isOperatorActionEvent, type OperatorActionEvent } from './incident/action-events.ts';
 import { type IncidentEvent, incidentEvent, isIncidentEvent } from './incident/incident-events.ts';
 import { isOfCluster, splitIntoIncidents } from './incident/incident-times.ts';
 import { wasRunningOn } from './incident/operator-actions.ts';
-import { isRepeatingLine, type NewsEntry } from './news-entry.ts';
+import { isChange, isRepeatingLine, type NewsEntry } from './news-entry.ts';
 import { isNodeEvent } from './node-events.ts';
 
 /** A program logs a fault this long before a console notices it, and goes on this long after its end, ms. */
@@ -101,9 +106,10 @@ const bootPeriods = ({ facts }: Cluster): readonly Period[] =>
   );
 
 type Folds = {
+  readonly cluster: Cluster;
   readonly actions: readonly OperatorActionEvent[];
   readonly boots: readonly Period[];
-  /** The times of all actions, incidents and boots. */
+  /** The times of all incidents and boots. */
   readonly busyPeriods: readonly Period[];
   /** The entries about starts and stops of units, and about the commands for them. */
   readonly unitChanges: readonly NewsEntry[];
@@ -125,23 +131,79 @@ const followsUnitChange = (entry: NewsEntry, { unitChanges }: Folds): boolean =>
     );
   });
 
+/** An action explains the entries of its services and of their users, and the ordinary lines of its nodes. */
+const isExplainedBy = (event: OperatorActionEvent, entry: NewsEntry, topology: Topology): boolean => {
+  const { atMs, nodes, source, severity } = entry;
+  if (!isWithin(atMs, [withMargins(periodOf(event))])) return false;
+  const services = [source, ...allDependencies(topology, source)];
+  return event.action.targets.some((target) => {
+    const { name: service, node } = splitInstanceId(target);
+    return node && services.includes(service) ? true : severity !== 'error' && nodes.includes(node || target);
+  });
+};
+
+/** cron logs each start of a job, which the list of what is due has. */
+const CRON_START = /^\(\S{1,64}\) CMD \(/u;
+
 const isFolded = (entry: NewsEntry, folds: Folds): boolean => {
-  const { event, atMs, nodes, severity } = entry;
-  const { actions, boots, busyPeriods } = folds;
-  if (!isNodeEvent(event)) return isWithin(atMs, busyPeriods);
+  const { event, atMs, nodes, severity, text } = entry;
+  const { cluster, actions, boots, busyPeriods } = folds;
+  const isExplained =
+    isWithin(atMs, busyPeriods) || actions.some((action) => isExplainedBy(action, entry, cluster.topology));
+  if (!isNodeEvent(event)) return isExplained;
+  if (CRON_START.test(text)) return true;
   const { label, line, unit } = event.report;
   // A line that goes on is not over, but after a node's first boot, every steady line is new.
   if (isRepeatingLine(event)) return severity === 'info' && isWithin(atMs, boots);
   if (line === undefined && folds.jobUnits.has(unit)) return true;
-  if (unit !== undefined) return isWithin(atMs, busyPeriods) || followsUnitChange(entry, folds);
+  if (unit !== undefined) return isExplained || followsUnitChange(entry, folds);
   // Files and packages are worth their own lines, whoever has changed them.
   if (['file', 'package', 'switch'].includes(label)) return false;
   const isOfAction = nodes.some((node) => actions.some(({ action }) => wasRunningOn(action, node, atMs)));
-  return isOfAction || (label === 'shutdown' && boots.some(({ toMs }) => toMs > atMs + BOOT_MS));
+  const hasBootedSince = (node: string): boolean =>
+    changesOn(cluster.facts, node).some((change) => change.kind === 'boot' && change.atMs > atMs);
+  return isOfAction || (label === 'shutdown' && nodes.every(hasBootedSince));
+};
+
+/** The ordinary lines that a program logs within this time are about one piece of work, ms. */
+const BURST_MS = 5000;
+
+/** Keeps the first line of each burst of ordinary lines, and counts the others with it. */
+const withBurstsFolded = (entries: readonly NewsEntry[]): readonly NewsEntry[] =>
+  groupsOf(entries, (entry) =>
+    entry.severity === 'info' && !isChange(entry)
+      ? `${entry.source} ${entry.nodes} ${Math.floor(entry.atMs / BURST_MS)}`
+      : entry,
+  ).map(([first, ...others]) =>
+    others.length === 0
+      ? first
+      : { ...first, text: `${first.text} (+${plural(others.length, 'line')})`, count: 1 },
+  );
+
+/** What an operator asks first in the morning: what went wrong or was done, what still fails, and what has changed. */
+const weightOf = (entry: NewsEntry): number => {
+  const { event, severity } = entry;
+  if (isOperatorActionEvent(event) || isIncidentEvent(event)) return 4;
+  if (isRepeatingLine(event)) return 3;
+  return isChange(entry) ? 2 : Number(severity !== 'info');
+};
+
+/** A source gets this many lines before the others have their turn. */
+const LINES_PER_TURN = 2;
+
+/** The sources take turns, so that a talkative one cannot crowd out the others. */
+const byImportance = (entries: readonly NewsEntry[]): readonly NewsEntry[] => {
+  const newestFirst = sortByScores(entries, ({ atMs }) => [atMs]);
+  const turns = groupsOf(newestFirst, (entry) => `${weightOf(entry)} ${entry.source}`).flatMap((group) =>
+    group.map((entry, index) => ({ entry, turn: Math.floor(index / LINES_PER_TURN) })),
+  );
+  return sortByScores(turns, ({ entry, turn }) => [-turn, weightOf(entry), entry.atMs]).map(
+    ({ entry }) => entry,
+  );
 };
 
 /**
- * Returns the lines since `fromMs`, the newest first, but after the log lines that keep repeating. `entries` are the
+ * Returns the lines since `fromMs`, the most important first. `entries` are the
  * findings and what the nodes have reported, and `events` has the actions, the incidents and the changes of the verdict.
  */
 export const digestOf = (
@@ -155,12 +217,10 @@ export const digestOf = (
   const incidents = incidentsIn(events);
   const boots = bootPeriods(cluster);
   const folds: Folds = {
+    cluster,
     actions,
     boots,
-    busyPeriods: [
-      ...[...actions.map(periodOf), ...incidents.map(({ incident }) => incident)].map(withMargins),
-      ...boots,
-    ],
+    busyPeriods: [...incidents.map(({ incident }) => withMargins(incident)), ...boots],
     jobUnits: new Set([...jobsOf(cluster).values()].flat().flatMap(({ timer }) => timer?.unit ?? [])),
     unitChanges: entries.filter(
       ({ event }) =>
@@ -172,10 +232,7 @@ export const digestOf = (
     ...incidents
       .filter((incident) => !actions.some((action) => isPartOf(incident, action)))
       .map((event) => lineOf(event, 'incident', event.reason)),
-    ...entries.filter((entry) => !isFolded(entry, folds)),
+    ...withBurstsFolded(entries.filter((entry) => !isFolded(entry, folds))),
   ];
-  return sortByScores(
-    lines.filter(({ atMs }) => atMs >= fromMs),
-    ({ event, atMs }) => [isRepeatingLine(event), atMs],
-  );
+  return byImportance(lines.filter(({ atMs }) => atMs >= fromMs));
 };

@@ -3,7 +3,7 @@
  * for the history of its log to know, so the words of the lines decide. Pure.
  */
 
-import { type Outcome, outcomeOf } from '../logs/line-outcome.ts';
+import { type Outcome, outcomeByWords, outcomeOf } from '../logs/line-outcome.ts';
 import { INFO } from '../logs/log-types.ts';
 import { isRepeatingLine, type NewsEntry } from './news-entry.ts';
 import { isNodeEvent } from './node-events.ts';
@@ -15,7 +15,9 @@ const SAME_WORK_MS = 5000;
 const ordinaryOutcome = ({ event, severity, text, atMs }: NewsEntry): Outcome | undefined => {
   if (!isNodeEvent(event) || event.report.line === undefined) return undefined;
   if (severity !== 'info' || isRepeatingLine(event)) return undefined;
-  return outcomeOf({ unit: event.report.unit ?? '', atMs, text, priority: INFO, from: 'unit' }, false);
+  const line = { unit: event.report.unit ?? '', atMs, text, priority: INFO, from: 'unit' } as const;
+  // A line about a heartbeat or a health check is chatter, but not if it says that one has failed.
+  return outcomeByWords(line) === 'setback' ? 'setback' : outcomeOf(line, false);
 };
 
 /** Drops the lines which say that work has begun or succeeded. Every line of the `suspects` stays. */

@@ -47,7 +47,7 @@ export const namesDeed = (text: string): boolean =>
   /\b[a-z]{3,12}ed\b/iu.test(messageOf(text).slice(0, MAX_CHARS));
 
 /** The outcome of a line that is neither an error nor a warning by its level. */
-const outcomeByWords = (line: LogLine): Outcome => {
+export const outcomeByWords = (line: LogLine): Outcome => {
   const message = messageOf(line.text).slice(0, MAX_CHARS);
   const text = SUCCESS.test(message) ? message.replaceAll(COUNTED_FAILURES, '') : message;
   // Without its level, the line is judged by its words.

@@ -10,10 +10,15 @@ const CHECKER = { count: 3, share: 0.6 };
 /** The rows of a log are filtered again with each new batch. */
 const requests = new WeakMap<LogLine, LoggedRequest | undefined>();
 
+const SLOW_MS = 1000;
+
+const isUneventful = ({ status, durationMs = 0 }: LoggedRequest): boolean =>
+  status < 400 && durationMs < SLOW_MS;
+
 const withoutQuery = (path: string): string => path.replace(/\?.*/u, '');
 
 /**
- * Returns the rows of the checks that did not fail. `paths` are their pages. Many logs have no user agent, and visitors
+ * Returns the rows of the checks that have succeeded quickly. `paths` are their pages. Many logs have no user agent, and visitors
  * ask for the front page too, so a client is recognised by asking for little else.
  */
 export const ownChecksIn = (rows: readonly LogRow[], paths: readonly string[]): ReadonlySet<LogRow> => {
@@ -31,5 +36,5 @@ export const ownChecksIn = (rows: readonly LogRow[], paths: readonly string[]): 
       agent === undefined ? isChecker && isOfCheckedPage : agent === 'plasmatop',
     );
   });
-  return new Set(checks.flatMap(({ row, request }) => (request.status < 500 ? row : [])));
+  return new Set(checks.flatMap(({ row, request }) => (isUneventful(request) ? row : [])));
 };

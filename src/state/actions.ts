@@ -4,7 +4,7 @@
  */
 
 import type { ActionTarget } from '../model/action.ts';
-import { unitLabel } from '../model/actions/action-name.ts';
+import { targetName, unitLabel } from '../model/actions/action-name.ts';
 import { hasEnded, singleActionOf } from '../model/actions/rollouts.ts';
 import type { ClusterEvent } from '../model/cluster.ts';
 import type { NodeName } from '../model/inventory.ts';
@@ -22,12 +22,24 @@ export const rolloutRowId = ({ id }: Rollout): ResourceId => `act:${id}`;
 /** A success is shown for this long, ms. The list of what is new keeps it. */
 const SUCCESS_SHOWN_MS = 120_000;
 
-/** A result is old once the operator has begun another action. A success is also old after a while, or a new fault. */
+export const hasSucceeded = ({ state, steps }: Rollout): boolean =>
+  state === 'done' && steps.every(({ action }) => action === undefined || action.outcome === 'succeeded');
+
+/** Whether `later` deals with what `failed` has left: it is a fix, or has one of the same targets. */
+const followsUp = ({ plan, steps }: Rollout, failed: Rollout): boolean =>
+  plan.verb === 'fix' ||
+  steps.some(({ plan: { target } }) =>
+    failed.steps.some((step) => targetName(step.plan.target) === targetName(target)),
+  );
+
+/** A failure is old once the operator has followed it up. A success is old after any action, a while, or a new fault. */
 const isOldResult = (state: AppState, rollout: Rollout): boolean => {
-  const { endedAtMs = Infinity, state: ending, steps } = rollout;
-  const isOwn = (other: Rollout): boolean => singleActionOf(other)?.from === undefined;
-  if (state.rollouts.some((other) => other.startedAtMs > endedAtMs && isOwn(other))) return true;
-  if (ending !== 'done' || steps.some(({ action }) => action && action.outcome !== 'succeeded')) return false;
+  const { endedAtMs = Infinity } = rollout;
+  const laterOnes = state.rollouts.filter(
+    (other) => other.startedAtMs > endedAtMs && singleActionOf(other)?.from === undefined,
+  );
+  if (!hasSucceeded(rollout)) return laterOnes.some((later) => followsUp(later, rollout));
+  if (laterOnes.length > 0) return true;
   const isNewFault = ({ subject, from, to, atMs }: ClusterEvent): boolean =>
     atMs > endedAtMs && subject.kind === 'cluster' && from === 'ok' && isProblemVerdict(to);
   return state.nowMs - endedAtMs > SUCCESS_SHOWN_MS || state.events.some(isNewFault);

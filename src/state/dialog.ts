@@ -3,12 +3,12 @@
  * dialog accepts a yes only after it was on screen while no key was pressed, so that typing ahead confirms nothing.
  *
  * A yes needs, in this order: a reason if one is required (`why`), a plan without refusals, the acknowledgement of a
- * changed plan, the typed name if the plan has a `confirmationText`, all warnings on the screen (else `ui.unreadable`
+ * changed plan, the typed name if the plan has a `confirmationText`, the whole summary on the screen (else `ui.unreadable`
  * says what is hidden), and that quiet moment, which arms the dialog. A yes that has all this while the nodes are still
  * being checked is kept, and runs the plan when the checks have found nothing new.
  */
 
-import { coversPlan } from '../act/plan/consent.ts';
+import { coversPlan, warningsOf } from '../act/plan/consent.ts';
 import { asSentence } from '../diagnose/impact/user-impact.ts';
 import { isTyped } from '../model/actions/custom-command.ts';
 import type { RolloutPlan } from '../model/rollout.ts';
@@ -51,11 +51,18 @@ const isArmed = (dialog: Dialog): boolean => dialog.armedFor === confirmationIde
 /** The title of the key for yes while the nodes are being checked. */
 export const WAITS_FOR_CHECKS = 'waits for the checks';
 
+export const CONFIRMED_EARLY = 'Confirmed. It runs as soon as the nodes are checked.';
+
+const NEW_FINDINGS = 'The checks have found something new. Read it, and confirm again.';
 const TOO_EARLY = 'The key came too early. Read the confirmation, and press it again.';
 
 /** True if a yes is meant for this confirmation, although it must wait for the checks or for the quiet after them. */
 const takesEarlyYes = (dialog: Dialog): boolean =>
   dialog.kind === 'confirm' && dialog.isSeen === true && !isArmed(dialog);
+
+/** True if a yes waits for the checks, and was given to the confirmation that is still shown. */
+export const hasEarlyYes = (dialog: Dialog): boolean =>
+  dialog.kind === 'confirm' && dialog.earlyYes?.to === confirmationIdentity(dialog);
 
 /** Returns an empty `why` field for a dialog if the configuration requires a reason and the plan is not refused. */
 export const initialReasonField = (
@@ -205,7 +212,7 @@ export const confirm = (state: AppState): StateChange => {
   if (dialog.kind === 'confirm' && takesEarlyYes(dialog))
     return withDialog(state, {
       ...dialog,
-      hasEarlyYes: true,
+      earlyYes: { to: confirmationIdentity(dialog), warnings: warningsOf(dialog.plan, state.cluster) },
       reviewedPlan: dialog.reviewedPlan ?? dialog.plan,
     });
   const closedState = withUi(state, { dialog: undefined });
@@ -265,10 +272,12 @@ export const afterQuiet = (previousState: AppState): StateChange => {
     return withDialog(state, { ...dialog, isSeen: true });
   if (dialog === undefined || !canBeArmed(dialog)) return state;
   const armed = { ...dialog, armedFor: confirmationIdentity(dialog) };
-  if (armed.kind !== 'confirm' || !armed.hasEarlyYes) return withDialog(state, armed);
-  const armedState = withDialog(state, { ...armed, hasEarlyYes: false });
+  if (armed.kind !== 'confirm' || armed.earlyYes === undefined) return withDialog(state, armed);
+  const armedState = withDialog(state, { ...armed, earlyYes: undefined });
+  const isCovered =
+    hasEarlyYes(armed) && warningsOf(armed.plan, state.cluster).isSubsetOf(armed.earlyYes.warnings);
   const obstacle = canConfirm(armedState.ui);
-  return obstacle === true
-    ? confirm(armedState)
-    : { state: armedState, effects: [], notice: `Nothing was run. ${asSentence(obstacle)}` };
+  if (obstacle === true && isCovered) return confirm(armedState);
+  const reason = obstacle === true ? NEW_FINDINGS : asSentence(obstacle);
+  return { state: armedState, effects: [], notice: `Nothing was run. ${reason}` };
 };

@@ -91,7 +91,10 @@ const diskFullInMs = (state: AppState, { node, disk = 0 }: NodeMeter): number | 
   const firstIndex = values.findIndex((value) => value !== undefined);
   const growth = disk - (values[firstIndex] ?? disk);
   const overMs = (values.length - 1 - firstIndex) * slotMs;
-  if (growth < DISK_TREND.percent || overMs < DISK_TREND.overMs) return undefined;
+  const middle = values[Math.floor((firstIndex + values.length) / 2)] ?? disk;
+  // One jump, as by a new release, is no trend.
+  const isSustained = middle > disk - growth && middle < disk;
+  if (!isSustained || growth < DISK_TREND.percent || overMs < DISK_TREND.overMs) return undefined;
   const ms = ((100 - disk) / growth) * overMs;
   return ms <= DISK_TREND.horizonMs ? ms : undefined;
 };
@@ -117,7 +120,8 @@ const jobItems = (state: AppState): readonly DueItem[] => {
     ({ name, shown, verdict }) => {
       const { lastRun, lastSuccess } = jobCells(shown, nowMs);
       const lastRunText = shown.runs.length === 0 ? 'no run is logged' : `${jobWord(shown)} ${lastRun}`;
-      const text = lastSuccessOf(shown) ? `last succeeded ${lastSuccess}` : lastRunText;
+      const problem = verdict === 'ok' ? '' : `${jobWord(shown)}; `;
+      const text = lastSuccessOf(shown) ? `${problem}last succeeded ${lastSuccess}` : lastRunText;
       return { kind: 'job', subject: name, text, isUrgent: verdict !== 'ok' };
     },
   );

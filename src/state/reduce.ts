@@ -98,7 +98,7 @@ const disarmDialog = (dialog: Dialog | undefined): Dialog | undefined =>
   dialog && {
     ...dialog,
     armedFor: undefined,
-    ...(dialog.kind === 'confirm' && { isSeen: false, hasEarlyYes: false }),
+    ...(dialog.kind === 'confirm' && { isSeen: false, earlyYes: undefined }),
   };
 
 /** Undoes an Esc that was in fact the start of another key, by restoring from `before` all that an Esc can change. */

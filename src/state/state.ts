@@ -134,8 +134,8 @@ export type ActionDialog = Confirmation & {
   readonly isInFull?: boolean;
   /** The dialog was on screen with a quiet keyboard while its nodes were still being checked. */
   readonly isSeen?: boolean;
-  /** The operator has said yes during those checks. It counts at their end, unless the plan has gone beyond that yes. */
-  readonly hasEarlyYes?: boolean;
+  /** The operator has said yes during those checks: to the confirmation with the identity `to`, and these warnings. */
+  readonly earlyYes?: { readonly to: unknown; readonly warnings: ReadonlySet<string> };
   /** The text that the operator has typed so far, if the plan requires the target's name. */
   readonly typed: string;
 };

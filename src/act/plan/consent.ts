@@ -2,8 +2,11 @@
 
 import type { Plan } from '../../model/action.ts';
 import { targetName } from '../../model/actions/action-name.ts';
+import type { Cluster } from '../../model/cluster.ts';
 import type { RolloutPlan } from '../../model/rollout.ts';
+import { unprovedTexts } from './change-text.ts';
 import { objectionsSinceConfirmation } from './compare-plans.ts';
+import { filesChangedSinceStart } from './hazards.ts';
 import { acceptingUnread } from './unchecked.ts';
 
 /** Whether `current` has the confirmed target and main command, and neither a new side effect nor a new objection. */
@@ -26,5 +29,26 @@ export const coversPlan = (confirmed: RolloutPlan, current: RolloutPlan): boolea
   current.steps.every((step) =>
     confirmed.steps.some(({ plan }) =>
       coversStep(confirmed.uncheckedNodes ? acceptingUnread(plan, step.plan) : plan, step.plan),
+    ),
+  );
+
+/**
+ * Identifies what a confirmation warns of without a higher risk. An operator who sees such a warning appear need not
+ * acknowledge it, but a yes that was given before it appeared does not count.
+ */
+export const warningsOf = ({ steps }: RolloutPlan, cluster: Cluster): ReadonlySet<string> =>
+  new Set(
+    steps.flatMap(({ plan }) =>
+      [
+        ...(plan.loss ? [JSON.stringify(plan.loss)] : []),
+        ...plan.users,
+        ...(plan.undrained ?? []),
+        ...unprovedTexts([plan]),
+        ...(plan.drains ?? []).flatMap((drain) =>
+          drain.kind === 'haproxy' && drain.hasOldWorker ? drain.name : [],
+        ),
+        ...(plan.configTests ?? []).flatMap(({ state, unit }) => (state === 'not-run' ? unit : [])),
+        ...filesChangedSinceStart(cluster, plan.changes, 'isUnloaded').flatMap(({ paths }) => paths),
+      ].map((text) => `${targetName(plan.target)} ${text}`),
     ),
   );

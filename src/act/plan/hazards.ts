@@ -43,7 +43,7 @@ import { createDownPredicate } from './forecast.ts';
 import { nameServerHazards } from './name-servers.ts';
 import { neededMemberHazards } from './needed-members.ts';
 import { oneShotHazards } from './one-shots.ts';
-import { shutdownHazards } from './shutdown.ts';
+import { memoryFolderHazards, shutdownHazards } from './shutdown.ts';
 import { sideEffectsOf } from './side-effects.ts';
 import { startHazards } from './start-hazards.ts';
 import { killedStopHazards } from './stuck-stops.ts';
@@ -284,8 +284,10 @@ const teardownHazards = ({ cluster, topology, settings, changes }: ChangeSet): r
       : [],
   );
 
-const nodeDownHazards = ({ cluster, changes }: ChangeSet): readonly string[] =>
-  changes.flatMap(({ kind, node }) => (kind === 'node-down' ? shutdownHazards(cluster, node) : []));
+const ofShutdowns =
+  (hazardsOn: typeof shutdownHazards): HazardFinder =>
+  ({ cluster, changes }) =>
+    changes.flatMap(({ kind, node }) => (kind === 'node-down' ? hazardsOn(cluster, node) : []));
 
 const unknownChangeHazards = ({ changes }: ChangeSet): readonly string[] =>
   changes.flatMap((change) => (change.kind === 'unknown' ? change.description : []));
@@ -307,9 +309,9 @@ const HAZARD_FINDERS: readonly (readonly [HazardFinder, Harm])[] = [
   [lostLockHazards, 'outage'],
   [managedHazards, 'outage'],
   [(input) => sideEffectsOf(input).hazards, 'other'],
-  [contentHazards, 'other'],
-  [erasedFileHazards, 'other'],
-  [teardownHazards, 'other'],
+  [contentHazards, 'outage'],
+  [erasedFileHazards, 'data'],
+  [teardownHazards, 'outage'],
   [probableGroupHazards, 'outage'],
   [groupCheckHazards, 'outage'],
   [neededMemberHazards, 'outage'],
@@ -322,7 +324,8 @@ const HAZARD_FINDERS: readonly (readonly [HazardFinder, Harm])[] = [
   [concurrentDrainHazards, 'other'],
   [vanishedDrainHazards, 'other'],
   [lostInRebootHazards, 'outage'],
-  [nodeDownHazards, 'outage'],
+  [ofShutdowns(shutdownHazards), 'outage'],
+  [ofShutdowns(memoryFolderHazards), 'data'],
   [unknownChangeHazards, 'other'],
   [unreadableDataHazards, 'other'],
 ];

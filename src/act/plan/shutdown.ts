@@ -50,7 +50,7 @@ const consoleHazards = (cluster: Cluster, node: NodeName): readonly string[] => 
 const workHazards = (cluster: Cluster, node: NodeName): readonly string[] => {
   const facts = cluster.facts.shutdown.get(node);
   if (facts === undefined) return [`${node} has not been checked for running work yet`];
-  const { inhibitors, packageManagers, jobs, memoryFolders = [], unwatched } = facts;
+  const { inhibitors, packageManagers, jobs, unwatched } = facts;
   const unreadSubjects = [
     ...(inhibitors ? [] : ['shutdown inhibitors']),
     ...(packageManagers ? [] : ['package locks']),
@@ -65,7 +65,6 @@ const workHazards = (cluster: Cluster, node: NodeName): readonly string[] => {
       ({ who, why }) => `"${who}" inhibits the shutdown of ${node}${why && ` (${why})`}`,
     ),
     ...(jobs ?? []).map((unit) => `the job ${unitLabel(unit)} is running on ${node}, and would be killed`),
-    ...memoryFolders.map((path) => `the files in ${path} on ${node} do not outlast a reboot`),
     ...(unwatched?.running ?? [])
       .filter((unit) => !jobs?.includes(unit))
       .map((unit) => `${unitLabel(unit)} runs on ${node} and is not watched, so its purpose is not known`),
@@ -77,10 +76,16 @@ const workHazards = (cluster: Cluster, node: NodeName): readonly string[] => {
 };
 
 /**
- * Returns one sentence for each hazard of shutting the node down; empty only if the node was read and is idle. Each
+ * Returns one sentence for each way in which a shutdown interrupts work; empty only if the node was read and is idle. Each
  * piece of work has its own sentence, so that the end of one does not make the others look new.
  */
 export const shutdownHazards = (cluster: Cluster, node: NodeName): readonly string[] => [
   ...consoleHazards(cluster, node),
   ...workHazards(cluster, node),
 ];
+
+/** Names the folders whose files exist only in the node's memory. */
+export const memoryFolderHazards = (cluster: Cluster, node: NodeName): readonly string[] =>
+  (cluster.facts.shutdown.get(node)?.memoryFolders ?? []).map(
+    (path) => `the files in ${path} on ${node} do not outlast a reboot`,
+  );

@@ -62,7 +62,11 @@ const waitingSteps = (cluster: Cluster, { plan, steps }: Rollout): readonly Roll
   const isWithinBatch = steps.some(isRunning) || (steps.length - unstarted.length) % plan.batch !== 0;
   if (isWithinBatch) return unstarted;
   const withRoles = unstarted.map((step) => ({ ...step, role: roleOf(cluster, step.plan) }));
-  return plan.gated ? inRolloutOrder(cluster, withRoles, (step) => step.plan) : withRoles;
+  if (!plan.gated) return withRoles;
+  const confirmedOrder =
+    unstarted.length === steps.length ? steps.map((step) => targetName(step.plan.target)) : undefined;
+  // The losses have decided the confirmed order already. That of a step includes the earlier steps of its batch.
+  return inRolloutOrder(cluster, withRoles, (step) => ({ ...step.plan, loss: undefined }), confirmedOrder);
 };
 
 /** Returns the steps that may begin now. systemd has one job queue, so a node gets one action at a time. */

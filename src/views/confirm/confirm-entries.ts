@@ -43,7 +43,7 @@ import { roleText } from '../../state/roles.ts';
 import type { ActionDialog, AppState } from '../../state/state.ts';
 import { bootTone } from '../first-boot/boot-labels.ts';
 import { consequenceEntries } from './consequence.ts';
-import { type Detail, type Entry, labelledEntries, optionalEntry } from './entry.ts';
+import { type Detail, type Entry, labelledEntries, optionalEntry, withoutText } from './entry.ts';
 import { erasedFileEntries } from './erased-file-entries.ts';
 import { oneShotEntries } from './one-shot-entries.ts';
 import { preparationEntries } from './preparation-entries.ts';
@@ -397,6 +397,6 @@ const detailEntries = (dialog: PlanDialog, state: AppState, detail: Detail): rea
 /** Returns the entries, the most important first, and the commands last. */
 export const planEntries = (dialog: PlanDialog, state: AppState, detail: Detail): readonly Entry[] => {
   const consequence = consequenceEntries(dialog.plan, state.cluster);
-  const details = detailEntries(dialog, state, detail).filter(({ text }) => text !== consequence[0]?.text);
+  const details = withoutText(detailEntries(dialog, state, detail), consequence[0]?.text);
   return [...refusalOrUpdateEntries(dialog), ...consequence, ...details];
 };

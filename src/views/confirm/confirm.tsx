@@ -5,6 +5,7 @@ import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useUnreadable } from '../../hooks/use-unreadable.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
+import { CONFIRMED_EARLY } from '../../state/dialog.ts';
 import type { Dialog, ReasonInput } from '../../state/state.ts';
 import { Keys } from '../frame/footer.tsx';
 import { Panel, Row, Stack } from '../parts/boxes.tsx';
@@ -67,9 +68,7 @@ export const PromptRows = ({ reason, prompt, labelColumns }: PromptRowsProps) =>
     {prompt.kind === 'reason' && <Label tone="faint">A reason is required; the audit keeps it.</Label>}
     {prompt.kind === 'maintenance' && <Label tone="faint">Nothing is sent to a node.</Label>}
     {prompt.kind === 'refused' && <Label tone="down">It cannot run now.</Label>}
-    {prompt.kind === 'confirmed' && (
-      <Label tone="key">Confirmed. It runs as soon as the nodes are checked.</Label>
-    )}
+    {prompt.kind === 'confirmed' && <Label tone="key">{CONFIRMED_EARLY}</Label>}
     {prompt.kind === 'name' && <NameInput {...prompt} />}
   </Stack>
 );

@@ -10,7 +10,7 @@ import { maintenanceNames } from '../../model/maintenance-windows.ts';
 import type { RolloutPlan } from '../../model/rollout.ts';
 import { formatAge } from '../../model/text/durations.ts';
 import { plural } from '../../model/text/phrases.ts';
-import { awaitedInput } from '../../state/dialog.ts';
+import { awaitedInput, hasEarlyYes } from '../../state/dialog.ts';
 import { maintenanceRequest } from '../../state/maintenance.ts';
 import type {
   ActionDialog,
@@ -74,7 +74,7 @@ export const promptFor = (dialog: Dialog): Prompt => {
   const { refusals, confirmationText: name } = dialog.plan;
   if (refusals.length > 0) return { kind: 'refused' };
   if (awaitedInput(dialog) === 'review') return { kind: 'yes-or-no' };
-  if (dialog.hasEarlyYes) return { kind: 'confirmed' };
+  if (hasEarlyYes(dialog)) return { kind: 'confirmed' };
   return name === undefined
     ? { kind: 'yes-or-no' }
     : { kind: 'name', name, typed: dialog.typed, instruction: typeInstruction(name) };

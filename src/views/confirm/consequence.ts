@@ -11,9 +11,9 @@ import type { Cluster } from '../../model/cluster.ts';
 import { changesOfKind } from '../../model/planned-change.ts';
 import type { RolloutPlan } from '../../model/rollout.ts';
 import { shortList } from '../../model/text/phrases.ts';
-import { batchesOf, downtimeOf, lossOfBatch } from './downtime.ts';
+import { batchesOf, downtimeOf, lossOfBatch, staysDown } from './downtime.ts';
 import type { Entry } from './entry.ts';
-import { drainPromise, undrainedTexts } from './preparation-entries.ts';
+import { drainPromise, OLD_WORKER_WARNING, undrainedTexts } from './preparation-entries.ts';
 
 const NOT_KNOWN = 'The impact on users is not known';
 const DATA_LOSS = 'Data may be lost';
@@ -26,16 +26,17 @@ const repetitionsText = (count: number): string => (count === 2 ? 'twice' : `${c
 /** Says what users lose, and for how long or how often. */
 const lossSentence = (plan: RolloutPlan, loss: UserLoss, cluster: Cluster): string => {
   const batches = batchesOf(plan).filter((batch) => lossOfBatch(batch)?.kind === loss.kind);
-  const time =
-    batches.length > 1 ? repetitionsText(batches.length) : downtimeOf(batches[0] ?? [], cluster).phrase;
+  const isRepeated = batches.length > 1 && !batches.flat().some((step) => staysDown(step.plan));
+  const time = isRepeated ? repetitionsText(batches.length) : downtimeOf(batches.flat(), cluster).phrase;
   if (loss.text === undefined) {
     const services = [...new Set(batches.flatMap((batch) => lossOfBatch(batch)?.services ?? []))];
-    const when = batches.length > 1 ? 'for a while' : time;
+    const when = isRepeated ? 'for a while' : time;
     return `${NOT_KNOWN}: ${lostServicesText({ ...loss, services })} will be down ${when}.`;
   }
   const will = loss.isGuess ? 'will probably' : 'will';
   const fate = loss.kind === 'outage' ? 'have an outage' : 'be affected';
-  return `Users ${will} ${fate} ${time}: ${inSentence(loss.text)}.`;
+  const worst = batches.some((batch) => lossOfBatch(batch)?.text !== loss.text) ? ', at worst' : '';
+  return `Users ${will} ${fate} ${time}${worst}: ${inSentence(loss.text)}.`;
 };
 
 /** True if unwatched members may or may not keep the quorum. No loss is forecast then, but one is possible. */
@@ -84,7 +85,8 @@ const warningSentence = (plan: RolloutPlan, plans: readonly Plan[], cluster: Clu
   if (isAdHoc(customCommand)) return risk && `${NOT_KNOWN}: plasmatop cannot tell what this command does.`;
   const mayLoseData = risk?.kind === 'split' || plans.some(({ harms }) => harms?.includes('data'));
   const loss = worstLoss(plans.map((step) => step.loss));
-  const [undrained] = verb === 'undrain' ? [] : undrainedTexts(plans);
+  const oldWorker = verb !== 'drain' && drainPromise(plans)?.hasOldWorker ? OLD_WORKER_WARNING : undefined;
+  const [undrained = oldWorker] = verb === 'undrain' ? [] : undrainedTexts(plans);
   const sentence = loss ? lossSentence(plan, loss, cluster) : (forecastRiskSentence(plan) ?? undrained);
   if (sentence === undefined)
     return risk && `${mayLoseData ? DATA_LOSS : 'Users may be affected'}: this is not known to be safe.`;

@@ -29,12 +29,12 @@ const MAX_REBOOT_MS = 1_200_000;
 const lastRebootMs = (cluster: Cluster, node: NodeName): number => {
   const shutdownMs = changesOn(cluster.facts, node).findLast(({ kind }) => kind === 'shutdown')?.atMs;
   if (shutdownMs === undefined) return 0;
-  const { readyAtMs = 0 } = bootProgress(cluster).nodes.find((boot) => boot.node === node) ?? {};
+  const { readyAtMs = 0 } = bootProgress(cluster, [node]).nodes[0] ?? {};
   const ms = readyAtMs - shutdownMs;
   return ms > 0 && ms < MAX_REBOOT_MS ? ms : 0;
 };
 
-const staysDown = (plan: Plan): boolean =>
+export const staysDown = (plan: Plan): boolean =>
   (verbs[plan.verb].leavesDown === true && !resumesRestart(plan)) ||
   plan.changes.some(
     (change) => 'unit' in change && change.staysDown !== undefined && change.origin !== 'reboot',

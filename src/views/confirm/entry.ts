@@ -22,7 +22,7 @@ export type Entry = {
 };
 
 /** A confirmation names at most this many targets in one entry. */
-export const NAMED_MAX = 12;
+const NAMED_MAX = 12;
 
 /** Both levels have every warning, of which the summary shows the worst. `full` adds the explanations, and each command as one would type it here. */
 export type Detail = 'full' | 'brief';
@@ -49,6 +49,16 @@ export const spanText = (ms: number): string =>
 /** Returns one entry for each text. Only the first entry has the label. */
 export const labelledEntries = (label: string, texts: readonly string[], tone: Tone): readonly Entry[] =>
   texts.map((text, index) => ({ label: index === 0 ? label : '', text, tone }));
+
+/** Removes the entry with this text. An entry that has continued it takes its label. */
+export const withoutText = (entries: readonly Entry[], text: string | undefined): readonly Entry[] =>
+  entries.flatMap((entry, index) => {
+    if (entry.text === text) return [];
+    const previous = entries[index - 1];
+    return previous && previous.text === text && entry.label === ''
+      ? { ...entry, label: previous.label }
+      : entry;
+  });
 
 /** Returns one entry, or none if `text` is undefined. */
 export const optionalEntry = (

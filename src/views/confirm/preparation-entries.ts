@@ -53,7 +53,7 @@ const daemonReloadEntries = (plans: readonly Plan[]): readonly Entry[] => {
   return optionalEntry('unit file', targets.length === 0 ? undefined : text);
 };
 
-const OLD_WORKER_WARNING = `An HAProxy worker from before a reload still runs. Its requests fail if they take more than another ${spanText(DRAIN_WAIT_MS)}.`;
+export const OLD_WORKER_WARNING = `An HAProxy worker from before a reload still runs. Its requests fail if they take more than another ${spanText(DRAIN_WAIT_MS)}.`;
 
 /** Says why some servers stay as they are, which for an interrupted one means that requests fail. */
 export const undrainedTexts = (plans: readonly Plan[]): readonly string[] => {

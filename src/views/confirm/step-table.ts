@@ -25,6 +25,7 @@ type StepRow = {
   readonly texts: readonly string[];
   readonly time: string;
   readonly loss: UserLoss | undefined;
+  readonly hasRisk: boolean;
 };
 
 const lossTexts = (loss: UserLoss): readonly string[] => {
@@ -59,7 +60,9 @@ const roleSuffix = (step: PlannedStep, cluster: Cluster): string => {
 /** The steps of a fix differ in what they do, so each row says that instead. */
 const fixRow = (step: PlannedStep, number: number, { topology }: Cluster): StepRow => {
   const role = step.role === 'leader' ? ` (${roleLabel(topology, step)})` : '';
-  return { number, name: '', texts: [`${stepText(topology, step.plan)}${role}`], time: '', loss: undefined };
+  const { loss, risk } = step.plan;
+  const texts = [`${stepText(topology, step.plan)}${role}`];
+  return { number, name: '', texts, time: '', loss, hasRisk: risk !== undefined };
 };
 
 const stepRows = (plan: RolloutPlan, cluster: Cluster): readonly StepRow[] => {
@@ -76,6 +79,7 @@ const stepRows = (plan: RolloutPlan, cluster: Cluster): readonly StepRow[] => {
         texts: loss ? lossTexts(loss) : outlookTexts(step.plan, cluster),
         time: disturbsNothing(cluster, step.plan) ? '' : downtimeOf([step], cluster).cell,
         loss,
+        hasRisk: step.plan.risk !== undefined,
       };
     }),
   );
@@ -112,7 +116,7 @@ const alignedEntries = (rows: readonly StepRow[], columns: number): readonly Ent
 
 /**
  * Returns a row for each step, none for a single one. If they are more than `maxRows`, those with the worst losses
- * stay, and then the first ones.
+ * stay, then those with a risk, and then the first ones.
  */
 export const stepTableEntries = (
   plan: RolloutPlan,
@@ -122,9 +126,11 @@ export const stepTableEntries = (
   if (plan.steps.length < 2) return [];
   const rows = stepRows(plan, cluster);
   if (rows.length <= maxRows) return alignedEntries(rows, columns);
-  const kept = new Set(sortByScores(rows, ({ loss }) => [lossRank(loss)]).slice(0, maxRows - 1));
+  const kept = new Set(
+    sortByScores(rows, ({ loss, hasRisk }) => [lossRank(loss), hasRisk]).slice(0, maxRows - 1),
+  );
   const { shown = [], hidden = [] } = Object.groupBy(rows, (row) => (kept.has(row) ? 'shown' : 'hidden'));
-  const lossCount = hidden.filter(({ loss }) => loss).length;
-  const text = `and ${plural(hidden.length, 'more step')}${lossCount > 0 ? `, ${lossCount} of them with a loss` : ''}`;
+  const riskCount = hidden.filter(({ loss, hasRisk }) => loss ?? hasRisk).length;
+  const text = `and ${plural(hidden.length, 'more step')}${riskCount > 0 ? `, ${riskCount} of them not safe` : ''}`;
   return [...alignedEntries(shown, columns), { label: 'order', text, tone: 'faint', marker: 'none' }];
 };

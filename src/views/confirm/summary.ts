@@ -11,6 +11,8 @@ import type { Entry } from './entry.ts';
 import { stepTableEntries } from './step-table.ts';
 
 const MAX_WARNINGS = 3;
+/** A narrower dialog has no room to count the warnings that it leaves out, so it shows them all. */
+const COUNTS_WARNINGS_FROM_COLUMNS = 52;
 const MAX_NOTES = 2;
 const MAX_STEP_ROWS = 4;
 
@@ -100,7 +102,7 @@ export const summaryOf = (
   /** Takes entries from the start of the list while they fit, so that a lesser one never displaces a worse one. */
   const take = (candidates: readonly Entry[], min: number, max: number): readonly Entry[] => {
     const count = candidates.findIndex(
-      (_, index) => index >= max || (index >= min && heightOf(candidates.slice(0, index + 1)) > freeRows),
+      (_, index) => index >= min && (index >= max || heightOf(candidates.slice(0, index + 1)) > freeRows),
     );
     const taken = count < 0 ? candidates : candidates.slice(0, count);
     freeRows -= heightOf(taken);
@@ -108,7 +110,7 @@ export const summaryOf = (
   };
   const shownWarnings = take(
     sortByScores(byLabel(warnings, WORST_FIRST), ({ isNew = false }) => [isNew]),
-    1,
+    columns < COUNTS_WARNINGS_FROM_COLUMNS ? Infinity : 1,
     MAX_WARNINGS,
   );
   const importantNotes = notes.filter(({ label, marker }) => NOTES.includes(label) && marker !== 'check');

@@ -16,15 +16,22 @@ const MARGIN_COLUMNS = 2;
 /** From this height on, the most important error gets a second row if it needs one, because its reason comes last. */
 const SECOND_ROW_FROM_ROWS = 6;
 
+/** Actions and incidents have no nodes and long texts, so a narrower overview has no column for nodes. */
+const NODE_COLUMN_FROM = 100;
+
+const withNodesAfterSource = (row: NewsRow): NewsRow =>
+  row.nodes === '' ? row : { ...row, nodes: '', text: `${row.nodes}: ${row.text}` };
+
 export const newsPaneOf = (state: AppState, { columns, rows }: Size) => {
   const ranked = newsOf(state);
   // The overview has the hint in its title.
   const hasHint = !hasOverview(state) && (rows >= HINT_FROM_ROWS || ranked.length < rows);
   const entryRows = rows - Number(hasHint);
   const rowsFor = (count: number, wrapped?: NewsEntry): readonly NewsRow[] => {
-    const cells = newsRows(topNews(ranked, count), (atMs) => logTime(state, { atMs })).map((row) =>
-      isOneHost(state) ? { ...row, nodes: '' } : row,
-    );
+    const cells = newsRows(topNews(ranked, count), (atMs) => logTime(state, { atMs })).map((row) => {
+      if (isOneHost(state)) return { ...row, nodes: '' };
+      return hasOverview(state) && columns < NODE_COLUMN_FROM ? withNodesAfterSource(row) : row;
+    });
     return fitNewsRows(cells, columns - MARGIN_COLUMNS, wrapped);
   };
   const mayWrap = hasNewsOfProblem(state) && (rows >= SECOND_ROW_FROM_ROWS || ranked.length < entryRows);

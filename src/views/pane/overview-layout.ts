@@ -20,6 +20,8 @@ const SIDE_BY_SIDE_FROM = 110;
 const DUE_SHARE = 0.5;
 /** Its margins, and the gaps between its three columns. */
 const DUE_GAPS = 6;
+/** The overview takes at most this share of the rows of a pane that has a tab, too. */
+const OVERVIEW_SHARE = 1 / 3;
 /** The tab below the overview needs this many rows, and the overview this many beside it. */
 const MIN_ROWS = { tab: 7, overview: 3 };
 
@@ -27,7 +29,7 @@ const MIN_ROWS = { tab: 7, overview: 3 };
 const maxRowsOf = (state: AppState, rows: number): number => {
   const isOpen = openTabOf(state) === NEWS_TAB;
   if (topFrame(state.ui).tab === openTabOf(state)) return isOpen ? rows : 0;
-  const sharedRows = Math.min(rows - MIN_ROWS.tab, Math.ceil(rows / 2));
+  const sharedRows = Math.min(rows - MIN_ROWS.tab, Math.ceil(rows * OVERVIEW_SHARE));
   if (sharedRows >= MIN_ROWS.overview) return sharedRows;
   return isOpen ? rows : 0;
 };

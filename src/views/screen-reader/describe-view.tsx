@@ -7,6 +7,7 @@ import type { Size } from '../../hooks/screen/layout.ts';
 import { targetName } from '../../model/actions/action-name.ts';
 import { parseResourceRef } from '../../model/resource-ref.ts';
 import { plural } from '../../model/text/phrases.ts';
+import { CONFIRMED_EARLY, hasEarlyYes } from '../../state/dialog.ts';
 import { availability, type Command, liveBindings, titleOf } from '../../state/keys/bindings.ts';
 import { chordLabel } from '../../state/keys/chords.ts';
 import { paletteHits, paletteIndex } from '../../state/keys/palette.ts';
@@ -110,6 +111,10 @@ const describeKeys = (state: AppState, command?: Command): string =>
 
 /** The key for yes, as soon as it works: some time after the confirmation appears, or once a name is typed. */
 export const describeConfirmKey = (before: AppState, after: AppState): readonly string[] => {
+  const [wasConfirmed, isConfirmed] = [before, after].map(
+    ({ ui: { dialog } }) => dialog && hasEarlyYes(dialog),
+  );
+  if (isConfirmed) return wasConfirmed ? [] : [CONFIRMED_EARLY];
   const keyText = describeKeys(after, 'confirm');
   return keyText === '' || keyText === describeKeys(before, 'confirm') ? [] : [`${keyText}.`];
 };

@@ -239,6 +239,18 @@ it('a yes that comes while the nodes are checked runs nothing if they show a haz
   );
 });
 
+it('a yes that comes while the nodes are checked runs nothing if they show that requests will fail', () => {
+  const { store, first, replacePlan, pauseTyping, ranPlans } = confirmDuringChecks();
+  const undrained = ['the balancer cannot be read'];
+  replacePlan({ steps: first.steps.map((step) => ({ ...step, plan: { ...step.plan, undrained } })) });
+  pauseTyping();
+  pauseTyping();
+  expect(ranPlans).toEqual([]);
+  expect(mount(store).text()).toMatch(
+    /requests will probably fail.*Nothing was run\. The checks have found/su,
+  );
+});
+
 it('an open confirmation keeps its order, although a new plan would begin with another node', async () => {
   const { store, first, replacePlan } = openConfirmation();
   const [one, other, ...rest] = first.steps;

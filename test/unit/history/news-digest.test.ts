@@ -83,6 +83,34 @@ it.each([
   },
 );
 
+it.each([
+  ['novanet@node02', []],
+  ['node01', ['novanet the disk has failed']],
+])('an action on %s hides only the errors of the services that it concerns', (target, errors) => {
+  const action: OperatorAction = {
+    ...{ id: '1', atMs: ago(11), operator: 'ops', description: 'act', verb: 'act', targets: [target] },
+    end: { atMs: ago(9), outcome: 'done', detail: '' },
+  };
+  expect(newsWith({ newLines: ERRORS.slice(1), earlierActions: [action] })).toEqual([
+    'ops act: done',
+    ...errors,
+  ]);
+});
+
+it('a burst of ordinary lines is one line, a job of cron is none, and a lost heartbeat stays', () => {
+  const newLines = [
+    ...['docker', 'adm'].map((group) =>
+      line(`add ops to ${group}`, ago(20), { unit: '(usermod)', priority: 6 }),
+    ),
+    line('(root) CMD (run-parts /etc/cron.hourly)', ago(15), { unit: 'cron.service', priority: 6 }),
+    line('heartbeat lost', ago(10), { priority: 6 }),
+  ];
+  expect(newsWith({ newLines })).toEqual([
+    expect.stringMatching(/^usermod add ops to \w+ \(\+1 line\)$/u),
+    'novanet heartbeat lost',
+  ]);
+});
+
 it('an error that began in a boot and goes on is not folded', () => {
   const newLines = [line('cannot reach the peer', ago(29), { isRepeating: true })];
   expect(newsWith({ newLines, changes: REBOOT })).toContain('novanet cannot reach the peer');

@@ -27,9 +27,9 @@ const shownIndices = (texts: readonly string[], search = ''): readonly number[] 
   );
 
 it('hides the requests of a client that only asks for the checked page, but not its failures or a visitor', () => {
-  const checks = [200, 200, 200, 503].map((status) => proxyLine('10.0.0.1', '/', status));
+  const checks = [200, 200, 429, 503].map((status) => proxyLine('10.0.0.1', '/', status));
   const visit = ['/', '/cart', '/', '/search', '/', '/pay'].map((path) => proxyLine('203.0.113.9', path));
-  expect(shownIndices([...checks, ...visit])).toEqual([3, 4, 5, 6, 7, 8, 9]);
+  expect(shownIndices([...checks, ...visit])).toEqual([2, 3, 4, 5, 6, 7, 8, 9]);
 });
 
 it('goes by the user agent where the log has it, and shows a check that matches the search', () => {
