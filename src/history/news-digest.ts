@@ -66,7 +66,7 @@ const incidentsIn = (events: readonly ClusterEvent[]): readonly IncidentEvent[] 
 };
 
 /** Whether the incident is the expected interruption of an action that went well. */
-const isPartOf = ({ incident }: IncidentEvent, event: OperatorActionEvent): boolean => {
+export const isPartOf = (incident: Period, event: OperatorActionEvent): boolean => {
   const period = periodOf(event);
   return (
     event.to === 'ok' && isWithin(incident.fromMs, [period]) && incident.toMs <= withMargins(period).toMs
@@ -86,7 +86,7 @@ const lineOf = (event: ClusterEvent, source: string, text: string): NewsEntry =>
 const actionLine = (event: OperatorActionEvent, incidents: readonly IncidentEvent[]): NewsEntry => {
   const { operator, description, end } = event.action;
   const faultMs = incidents
-    .filter((one) => isPartOf(one, event))
+    .filter((one) => isPartOf(one.incident, event))
     .reduce((sum, { incident }) => sum + incident.toMs - incident.fromMs, 0);
   const results = new Set([end?.outcome, faultMs > 0 && `${formatAge(faultMs)} of faults`, end?.detail]);
   return lineOf(
@@ -165,20 +165,30 @@ const isFolded = (entry: NewsEntry, folds: Folds): boolean => {
   return isOfAction || (label === 'shutdown' && nodes.every(hasBootedSince));
 };
 
-/** The ordinary lines that a program logs within this time are about one piece of work, ms. */
-const BURST_MS = 5000;
+/** One piece of work logs its ordinary lines, and changes the files of all nodes, within these times, ms. */
+const BURST_MS = { lines: 5000, files: 300_000 };
 
-/** Keeps the first line of each burst of ordinary lines, and counts the others with it. */
+const isFileChange = ({ event }: NewsEntry): boolean => isNodeEvent(event) && event.report.label === 'file';
+
+const burstOf = (entry: NewsEntry): unknown => {
+  const { severity, source, nodes, atMs } = entry;
+  if (isFileChange(entry)) return Math.floor(atMs / BURST_MS.files);
+  return severity === 'info' && !isChange(entry)
+    ? `${source} ${nodes} ${Math.floor(atMs / BURST_MS.lines)}`
+    : entry;
+};
+
+/** Keeps the first entry of each burst, and counts the others with it. */
 const withBurstsFolded = (entries: readonly NewsEntry[]): readonly NewsEntry[] =>
-  groupsOf(entries, (entry) =>
-    entry.severity === 'info' && !isChange(entry)
-      ? `${entry.source} ${entry.nodes} ${Math.floor(entry.atMs / BURST_MS)}`
-      : entry,
-  ).map(([first, ...others]) =>
-    others.length === 0
-      ? first
-      : { ...first, text: `${first.text} (+${plural(others.length, 'line')})`, count: 1 },
-  );
+  groupsOf(entries, burstOf).map((burst) => {
+    const [first, ...others] = burst;
+    if (others.length === 0) return first;
+    const nodes = [...new Set(burst.flatMap((entry) => entry.nodes))].toSorted();
+    const text = isFileChange(first)
+      ? `${first.text.split(/,| and | changed$/u)[0]} and other files changed`
+      : `${first.text} (+${plural(others.length, 'line')})`;
+    return { ...first, nodes, text, count: 1 };
+  });
 
 /** What an operator asks first in the morning: what went wrong or was done, what still fails, and what has changed. */
 const weightOf = (entry: NewsEntry): number => {
@@ -230,7 +240,7 @@ export const digestOf = (
   const lines = [
     ...actions.map((event) => actionLine(event, incidents)),
     ...incidents
-      .filter((incident) => !actions.some((action) => isPartOf(incident, action)))
+      .filter(({ incident }) => !actions.some((action) => isPartOf(incident, action)))
       .map((event) => lineOf(event, 'incident', event.reason)),
     ...withBurstsFolded(entries.filter((entry) => !isFolded(entry, folds))),
   ];

@@ -17,7 +17,8 @@ const ordinaryOutcome = ({ event, severity, text, atMs }: NewsEntry): Outcome | 
   if (severity !== 'info' || isRepeatingLine(event)) return undefined;
   const line = { unit: event.report.unit ?? '', atMs, text, priority: INFO, from: 'unit' } as const;
   // A line about a heartbeat or a health check is chatter, but not if it says that one has failed.
-  return outcomeByWords(line) === 'setback' ? 'setback' : outcomeOf(line, false);
+  const withoutIdleTimeout = { ...line, text: text.replaceAll(/\bidle[ _-]time-?out\b/giu, '') };
+  return outcomeByWords(withoutIdleTimeout) === 'setback' ? 'setback' : outcomeOf(line, false);
 };
 
 /** Drops the lines which say that work has begun or succeeded. Every line of the `suspects` stays. */

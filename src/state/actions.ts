@@ -36,7 +36,8 @@ const followsUp = ({ plan, steps }: Rollout, failed: Rollout): boolean =>
 const isOldResult = (state: AppState, rollout: Rollout): boolean => {
   const { endedAtMs = Infinity } = rollout;
   const laterOnes = state.rollouts.filter(
-    (other) => other.startedAtMs > endedAtMs && singleActionOf(other)?.from === undefined,
+    (other) =>
+      other !== rollout && other.startedAtMs > endedAtMs && singleActionOf(other)?.from === undefined,
   );
   if (!hasSucceeded(rollout)) return laterOnes.some((later) => followsUp(later, rollout));
   if (laterOnes.length > 0) return true;
@@ -64,6 +65,14 @@ export const acknowledgeAllResults = (state: AppState): AppState => {
   if (state.interrupted !== undefined) endedIds.push(state.interrupted.id);
   if (endedIds.every((id) => state.ui.acknowledged.has(id))) return state;
   return withUi(state, { acknowledged: state.ui.acknowledged.union(new Set(endedIds)) });
+};
+
+/** Clears the status line of successes, so that it can show the effect of something that is no rollout. */
+export const acknowledgeSuccesses = (state: AppState): AppState => {
+  const ids = openRollouts(state)
+    .filter(hasSucceeded)
+    .map(({ id }) => id);
+  return withUi(state, { acknowledged: state.ui.acknowledged.union(new Set(ids)) });
 };
 
 /** Acknowledges the end of the rollout under the cursor, because its details were on the screen. */

@@ -13,6 +13,7 @@ import { asSentence } from '../diagnose/impact/user-impact.ts';
 import { isTyped } from '../model/actions/custom-command.ts';
 import type { RolloutPlan } from '../model/rollout.ts';
 import { sanitiseLine } from '../model/text/sanitise.ts';
+import { acknowledgeSuccesses } from './actions.ts';
 import { runAdHoc } from './ad-hoc.ts';
 import { maintenanceRequest } from './maintenance.ts';
 import { type StateChange, withEffect, withTerminalHandover, withUi } from './outcome.ts';
@@ -184,7 +185,10 @@ export const submitReason = (state: AppState): StateChange => {
   // The key table already refuses this. The check is repeated here so that nothing can go on without a reason.
   if (dialog?.why === undefined || validateReason(state) !== true) return state;
   if (dialog.kind === 'maintenance')
-    return withEffect(withDialog(state), { kind: 'maintenance', request: maintenanceRequest(dialog) });
+    return withEffect(withDialog(acknowledgeSuccesses(state)), {
+      kind: 'maintenance',
+      request: maintenanceRequest(dialog),
+    });
   const why: ReasonInput = { text: sanitiseLine(dialog.why.text, REASON_MAX), given: true };
   return withUi(state, { dialog: { ...dialog, why } });
 };

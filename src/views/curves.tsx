@@ -167,7 +167,8 @@ export const Graphs = ({ scope }: ScopeProps) => {
   );
   // A band is one row of charts. The last line of the pane is for the caption.
   const preferredPerBand = Math.max(1, Math.floor(columns / PREFERRED_COLUMNS));
-  const preferredBands = Math.ceil(charts.length / preferredPerBand);
+  const bandsToFill = Math.min(charts.length, Math.round((rows - 1) / HEIGHT.max));
+  const preferredBands = Math.max(Math.ceil(charts.length / preferredPerBand), bandsToFill);
   const bands = Math.max(1, Math.min(preferredBands, Math.floor((rows - 1) / HEIGHT.min)));
   const chartsPerBand = Math.ceil(charts.length / bands);
   const height = Math.min(HEIGHT.max, Math.floor((rows - 1) / bands));

@@ -45,7 +45,7 @@ it('the documented keys run a rolling restart, find it in the events and journal
   await screen.press('/', 'flashdns', 'enter', 'g');
   await screen.until(/❯.*flashdns/u);
   await press('r', patternWith('su')`${restartTitle('flashdns', '3 nodes')}.*${READY_FOR_YES}`);
-  await press('Ctrl-T', patternWith('su')`must work for 10 s.*${READY_FOR_YES}`);
+  await press('Ctrl-T', patternWith('su')`canary for 10 s.*${READY_FOR_YES}`);
   await press('Ctrl-Y', /node0\d,\s+node0\d\s+and\s+node0\d\s+are\s+healthy/u);
   const phases = audit().map(({ phase }) => phase);
   expect(phases.join(' ')).toBe(`rollout-begin ${'intent outcome '.repeat(3)}rollout-end`);

@@ -63,7 +63,7 @@ it('reboots all nodes in turn, the leader last, and keeps the quorum', async () 
   const screen = await cluster.open([], TERMINAL_SIZE);
   await screen.until(HEALTHY);
   await screen.press(...paletteKeys('reboot 3 nodes'));
-  expect(await screen.until(READY_FOR_YES)).toMatch(/Reboot 3 nodes\?.*3\. node01 \(leader\)/su);
+  expect(await screen.until(READY_FOR_YES)).toMatch(/Reboot 3 nodes.* 3 node01 \(leader\)/su);
   await screen.press('ctrl-y');
   await screen.until('3 of 3 done');
   expect(reboots).toEqual(['node02 true', 'node03 true', 'node01 true']);

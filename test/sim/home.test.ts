@@ -36,7 +36,8 @@ it('has a header of two rows, which grows for an incident and shrinks after it',
 
 it('the detail pane offers only tabs with content, and stays on the processes tab when the cursor moves to the next service', async () => {
   const { screen, fakeSsh } = await openSimulated({ hasRoutine: true });
-  await screen.until(/─ fiberlb: \[log\] requests {2}checks/u);
+  await screen.until(/─ fiberlb: {2}log {2}requests {2}checks/u);
+  await openTab(screen, 'log');
   await screen.press(':', 'chainfire', 'enter');
   await screen.until(/─ chainfire: \[log\] checks {2}processes {2}graphs +─.*saved snapshot/su);
   expect(await openTab(screen, 'checks')).toMatch(/node01 +health +● ok +\d+ ms/u);
@@ -83,6 +84,8 @@ it('finds a service by its port', async () => {
 
 it('shows the date on a log line from another day', async () => {
   const { screen } = await openSimulated();
+  await screen.until(HEALTHY);
+  await openTab(screen, 'log');
   await screen.until(/^ \d\d [A-Z][a-z]{2} \d\d:\d\d:\d\d {2}node0/mu);
 });
 

@@ -146,6 +146,6 @@ it('the next console continues an interrupted rollout with its remaining targets
   await next.press(...paletteKeys('continue rollout'));
   await next.until(patternWith('su')`${restartTitle('fiberlb', '2 nodes')}.*${READY_FOR_YES}`);
   await next.press('ctrl-y');
-  expect(await next.until(/node0\d\s+are\s+healthy/u)).not.toContain('interrupted');
+  expect(await next.until(/node0\d\s+are\s+healthy/u)).not.toContain('continue rollout');
   expect(restartedNodes()).toEqual(['node01', 'node02', 'node03']);
 });

@@ -117,7 +117,6 @@ it('a new console has the recorded graphs and incidents, and enter shows the scr
 
   const screen = await open();
   await screen.until(HEALTHY);
-  await screen.press('t');
   // The three minutes without a recording are a gap.
   await screen.until(/⣿{10,}·{8,}.*The last \d+ min, on all nodes together/su);
   await screen.press('t');

@@ -117,9 +117,9 @@ it('on a single local host, no screen mentions a cluster, levels or ssh, and a r
   await screen.until(/healthy/u);
   await screen.press('r');
   const screens = [await screen.until(/type/iu)];
-  expect(withoutLayout(screen.text())).toContain('no other member of chainfire or flaredb is watched');
-  expect(screen.text()).not.toMatch(/needed|→|No impact is expected|breaks/u);
   screens.push(await screen.press('tab'));
+  expect(withoutLayout(screen.text())).toContain('no other member of chainfire or flaredb is watched');
+  expect(screens.join('\n')).not.toMatch(/needed|→|No impact is expected|breaks/u);
   await screen.press('esc');
   await onNode('node01', 'sudo systemctl stop novanet');
   await screen.until(/✖ novanet/u);

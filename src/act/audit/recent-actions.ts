@@ -32,8 +32,13 @@ const overlapsPlan = (entry: AuditEntry, plan: Plan): boolean => {
   return [...entry.units, ...entry.propagatesTo].some((unit) => touchedUnits(plan).includes(unit));
 };
 
+const NO_OUTCOME = 'no outcome yet';
+
+/** Whether a line of `recentActionTexts` is about an action that may still be running. */
+export const mayStillRun = (text: string): boolean => text.endsWith(`: ${NO_OUTCOME}`);
+
 const endingText = ({ end }: AuditEntry): string => {
-  if (end === undefined) return 'no outcome yet';
+  if (end === undefined) return NO_OUTCOME;
   return end.message === '' ? end.outcome : end.message;
 };
 

@@ -325,7 +325,9 @@ const HAZARD_FINDERS: readonly (readonly [HazardFinder, Harm])[] = [
   [vanishedDrainHazards, 'other'],
   [lostInRebootHazards, 'outage'],
   [ofShutdowns(shutdownHazards), 'outage'],
-  [ofShutdowns(memoryFolderHazards), 'data'],
+  [ofShutdowns(memoryFolderHazards(false)), 'data'],
+  // Most programs expect their files in /run to be gone after a reboot.
+  [ofShutdowns(memoryFolderHazards(true)), 'other'],
   [unknownChangeHazards, 'other'],
   [unreadableDataHazards, 'other'],
 ];

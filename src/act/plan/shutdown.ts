@@ -84,8 +84,10 @@ export const shutdownHazards = (cluster: Cluster, node: NodeName): readonly stri
   ...workHazards(cluster, node),
 ];
 
-/** Names the folders whose files exist only in the node's memory. */
-export const memoryFolderHazards = (cluster: Cluster, node: NodeName): readonly string[] =>
-  (cluster.facts.shutdown.get(node)?.memoryFolders ?? []).map(
-    (path) => `the files in ${path} on ${node} do not outlast a reboot`,
-  );
+/** Names those of the folders whose files exist only in the node's memory that are in /run, or else the others. */
+export const memoryFolderHazards =
+  (isRuntime: boolean): typeof shutdownHazards =>
+  (cluster, node) =>
+    (cluster.facts.shutdown.get(node)?.memoryFolders ?? [])
+      .filter((path) => path.startsWith('/run/') === isRuntime)
+      .map((path) => `the files in ${path} on ${node} do not outlast a reboot`);

@@ -5,6 +5,7 @@
  * with an empty label continues the one above it.
  */
 
+import { mayStillRun } from '../../act/audit/recent-actions.ts';
 import { evidenceTexts, unprovedTexts } from '../../act/plan/change-text.ts';
 import { UNKNOWN_EFFECT } from '../../act/plan/changes.ts';
 import { stopsNoRunningUnit } from '../../act/plan/conflicts.ts';
@@ -378,7 +379,7 @@ const detailEntries = (dialog: PlanDialog, state: AppState, detail: Detail): rea
     ...optionalEntry('limit', startLimitWarning(plans, facts, cluster.atMs), 'degraded'),
     // Two operators who repair the same thing at once disturb each other.
     ...labelledEntries('concurrent', concurrentActionTexts(plans, cluster.atMs), 'degraded'),
-    ...labelledEntries('recent', recent, 'plain'),
+    ...recent.flatMap((text) => optionalEntry('recent', text, mayStillRun(text) ? 'degraded' : 'plain')),
     ...(singlePlan ? [] : scopeEntries(plan, cluster, detail)),
     ...optionalEntry('safer', plan.verb === 'fix' ? undefined : saferAlternative, 'degraded'),
     ...propagationEntries(plan, state.topology, detail),

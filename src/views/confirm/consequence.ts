@@ -35,7 +35,7 @@ const lossSentence = (plan: RolloutPlan, loss: UserLoss, cluster: Cluster): stri
   }
   const will = loss.isGuess ? 'will probably' : 'will';
   const fate = loss.kind === 'outage' ? 'have an outage' : 'be affected';
-  const worst = batches.some((batch) => lossOfBatch(batch)?.text !== loss.text) ? ', at worst' : '';
+  const worst = batches.some((batch) => lossOfBatch(batch)?.text !== loss.text) ? '. The worst' : '';
   return `Users ${will} ${fate} ${time}${worst}: ${inSentence(loss.text)}.`;
 };
 
@@ -52,10 +52,10 @@ const forecastRiskSentence = (plan: RolloutPlan): string | undefined => {
   return `${riskSentence(plan)} ${knownImpact(users)[0] ?? `${NOT_KNOWN}.`}`;
 };
 
-/** The guard's reason for a plain yes, as a clause; undefined if the step changes no unit. */
+/** The first clause of the guard's reason for a plain yes, which the details have whole; undefined if the step changes no unit. */
 export const safetyReason = ({ changes, units }: Plan): string | undefined => {
   const ownChanges = changes.filter((change) => 'unit' in change && units.includes(change.unit));
-  return (ownChanges[0] ?? changes[0])?.reason;
+  return (ownChanges[0] ?? changes[0])?.reason?.split(', and ')[0];
 };
 
 /** Whether the step leaves everything that runs as it is. */

@@ -50,7 +50,9 @@ export const downtimeOf = (batch: Batch, cluster: Cluster): Downtime => {
   const reboots = plans.some(({ customCommand }) => customCommand?.reboots);
   const ms = Math.max(
     0,
-    ...plans.map(({ target, expectedMs }) => (reboots ? lastRebootMs(cluster, target.node) : expectedMs)),
+    ...plans.map(({ target, expectedMs, estimatedMs = expectedMs }) =>
+      reboots ? lastRebootMs(cluster, target.node) : Math.min(expectedMs, estimatedMs),
+    ),
   );
   const isKnown = ms >= 1000 && (reboots || plans.every(({ customCommand }) => customCommand === undefined));
   if (isKnown) return { phrase: `for about ${spanText(ms)}`, cell: `~${spanText(ms)}` };

@@ -65,14 +65,16 @@ const fixRow = (step: PlannedStep, number: number, { topology }: Cluster): StepR
   return { number, name: '', texts, time: '', loss, hasRisk: risk !== undefined };
 };
 
-const stepRows = (plan: RolloutPlan, cluster: Cluster): readonly StepRow[] => {
-  const hasLoss = plan.steps.some((step) => step.plan.loss);
+/** In a narrower table, the text of a loss needs the columns of the roles. It names a lost primary itself. */
+const ROLES_BESIDE_LOSSES_FROM = 90;
+
+const stepRows = (plan: RolloutPlan, cluster: Cluster, columns: number): readonly StepRow[] => {
+  const hasRoles = columns >= ROLES_BESIDE_LOSSES_FROM || plan.steps.every((step) => !step.plan.loss);
   return batchesOf(plan).flatMap((batch, index) =>
     batch.map((step): StepRow => {
       if (plan.verb === 'fix') return fixRow(step, index + 1, cluster);
       const loss = lossOfBatch(batch);
-      // The text of a loss needs the columns, and names a lost primary itself.
-      const role = hasLoss ? '' : roleSuffix(step, cluster);
+      const role = hasRoles ? roleSuffix(step, cluster) : '';
       return {
         number: index + 1,
         name: `${stepLabel(plan, step.plan.target)}${role}`,
@@ -124,7 +126,7 @@ export const stepTableEntries = (
   { columns = Infinity, maxRows = Infinity } = {},
 ): readonly Entry[] => {
   if (plan.steps.length < 2) return [];
-  const rows = stepRows(plan, cluster);
+  const rows = stepRows(plan, cluster, columns);
   if (rows.length <= maxRows) return alignedEntries(rows, columns);
   const kept = new Set(
     sortByScores(rows, ({ loss, hasRisk }) => [lossRank(loss), hasRisk]).slice(0, maxRows - 1),

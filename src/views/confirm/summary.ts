@@ -27,6 +27,7 @@ const WORST_FIRST = [
   'outage hazard',
   'risk',
   'concurrent',
+  'recent',
   'safer',
   'retry',
   'warning',

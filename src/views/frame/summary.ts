@@ -14,6 +14,7 @@ import { listNodes, nodesPhrase } from '../../model/text/name-lists.ts';
 import { serviceTitle } from '../../model/topology/graph.ts';
 import { nextStepsOf } from '../../state/derived.ts';
 import { keyLabel } from '../../state/keys/bindings.ts';
+import { wasPlanned } from '../../state/news.ts';
 import { hasQuietHeader, headerState, progressBannerOf } from '../../state/progress-banner.ts';
 import { headlineSays, isLabel } from '../../state/said-once.ts';
 import { type AppState, displayedData } from '../../state/state.ts';
@@ -141,7 +142,7 @@ const causesToList = (cluster: Cluster): readonly CauseParts[] => {
 
 /** Describes the last incident and the key that shows it, because operators often arrive after it has ended. */
 const earlierIncidentNotes = (state: AppState): readonly Item[] => {
-  if (state.earlierIncident === undefined) return [];
+  if (state.earlierIncident === undefined || wasPlanned(state, state.earlierIncident)) return [];
   const { fromMs, toMs, sentence } = state.earlierIncident;
   const key = keyLabel(state, 'incident-start');
   const text = `${formatClock(fromMs, state.timeZone)} for ${formatAge(toMs - fromMs)}: ${sentence}`;

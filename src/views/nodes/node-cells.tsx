@@ -50,11 +50,10 @@ const nodeWidths = (state: AppState, columns: number) => {
     displayedData(state).facts.hosts.size > 0 && take(HOST_FIGURES.length * FIGURE_COLUMNS + 1);
   const hasSsh = !isThisHost(state) && take(SSH_COLUMNS);
   const cellsWidth = servicesWidth(0) + NOTE_COLUMNS;
-  const space = grow(0, cellsWidth);
-  const hasCells = space === cellsWidth;
-  const hasListAndUptime = hasFigures && !hasCells && space >= SERVICE_LIST_COLUMNS + FIGURE_COLUMNS;
-  const hasUptime = hasListAndUptime || (hasFigures && take(FIGURE_COLUMNS));
-  const list = space - Number(hasListAndUptime) * FIGURE_COLUMNS;
+  const shortList = grow(0, Math.min(cellsWidth, SERVICE_LIST_COLUMNS));
+  const hasUptime = hasFigures && take(FIGURE_COLUMNS);
+  const list = grow(shortList, cellsWidth);
+  const hasCells = list === cellsWidth;
   const widen = (from: number, to: number): number =>
     take(servicesWidth(to) - servicesWidth(from)) ? to : from;
   const wordedCell = widen(0, CELL_WIDTH.worded);

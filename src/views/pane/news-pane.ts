@@ -19,8 +19,13 @@ const SECOND_ROW_FROM_ROWS = 6;
 /** Actions and incidents have no nodes and long texts, so a narrower overview has no column for nodes. */
 const NODE_COLUMN_FROM = 100;
 
-const withNodesAfterSource = (row: NewsRow): NewsRow =>
-  row.nodes === '' ? row : { ...row, nodes: '', text: `${row.nodes}: ${row.text}` };
+const prefixed = ({ nodes, text }: NewsRow): string => (nodes === '' ? text : `${nodes}: ${text}`);
+
+const withoutNodeColumn = (row: NewsRow): NewsRow => ({
+  ...row,
+  nodes: '',
+  ...(row.source === '' ? { source: row.nodes } : { text: prefixed(row) }),
+});
 
 export const newsPaneOf = (state: AppState, { columns, rows }: Size) => {
   const ranked = newsOf(state);
@@ -30,7 +35,7 @@ export const newsPaneOf = (state: AppState, { columns, rows }: Size) => {
   const rowsFor = (count: number, wrapped?: NewsEntry): readonly NewsRow[] => {
     const cells = newsRows(topNews(ranked, count), (atMs) => logTime(state, { atMs })).map((row) => {
       if (isOneHost(state)) return { ...row, nodes: '' };
-      return hasOverview(state) && columns < NODE_COLUMN_FROM ? withNodesAfterSource(row) : row;
+      return hasOverview(state) && columns < NODE_COLUMN_FROM ? withoutNodeColumn(row) : row;
     });
     return fitNewsRows(cells, columns - MARGIN_COLUMNS, wrapped);
   };

@@ -39,9 +39,10 @@ const News = () => {
     <>
       <Rule
         right={
-          <KeyHint command="view-events">
-            {hiddenCount > 0 ? `shows ${hiddenCount} more` : 'all events'}
-          </KeyHint>
+          <Box columnGap={2}>
+            {hiddenCount > 0 && <Label tone="faint">{`${hiddenCount} more`}</Label>}
+            <KeyHint command="view-events">all events</KeyHint>
+          </Box>
         }
       >
         <Label tone="strong">what is new</Label>

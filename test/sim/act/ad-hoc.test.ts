@@ -31,8 +31,8 @@ it('an ad hoc command runs during an outage, and groups the nodes by output and 
   await screen.until(LOST_QUORUM);
   const line = `echo ${'x'.repeat(80)} >/dev/null; /bin/uname -r; systemctl is-active chainfire >/dev/null`;
   const confirmation = await runAdHocCommand(screen, line);
-  expect(confirmation).toMatch(/effect of this command is unknown.*node\[01-03\], all at once/u);
-  expect(confirmation).not.toMatch(/restart|quorum|impact/u);
+  expect(confirmation).toMatch(/cannot tell what this command does.*node\[01-03\], all at once/u);
+  expect(confirmation).not.toMatch(/restart|quorum|Users /u);
   await screen.until(/node\[02-03\] \(2\): exit 3\s+6\.1\.0\S+\s+node01 \(1\): exit 0/u, 1000);
   await screen.until(/node02: exit 3; 1 other step did not succeed/u, 1000);
   const intents = audit().filter(({ phase }) => phase === 'intent');

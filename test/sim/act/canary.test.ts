@@ -84,6 +84,8 @@ const openContinuation = async (cluster: Simulation) => {
 it('a continuation with one remaining instance watches the steps that were finished before', async () => {
   const { cluster, crashFirst } = await interruptedRollout();
   const screen = await openContinuation(cluster);
+  await screen.until('more details');
+  await screen.press('tab');
   await screen.until('one of its finished steps');
   await confirmDialog(screen);
   await untilUnitState(cluster, 'node03', 'plasmavmc', 'activating');
@@ -131,9 +133,9 @@ it('only the first instance is a canary', async () => {
 
 it('the confirmation names the canary, and a key shortens its wait', async () => {
   const { screen, audit, clock } = await openSimulated();
-  expect(withoutLayout(await screen.press('g', 'r'))).toContain('is a canary: it must work for 30 s');
+  expect(withoutLayout(await screen.press('g', 'r'))).toContain('is a canary for 30 s');
   await screen.press('ctrl-t');
-  await screen.until('must work for 10 s');
+  await screen.until('canary for 10 s');
   await confirmDialog(screen);
   await screen.until(/as the canary, it must work for another \d s/u);
   await clock.until(

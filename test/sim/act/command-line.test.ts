@@ -197,7 +197,7 @@ describe('a rolling restart', () => {
     const { run, audit } = simulate({ speed: 10 });
     const dryRun = await run('restart', 'chainfire', '--rolling', '--dry-run');
     expect(dryRun.stdout).toMatch(
-      /1\. node02 \(follower\) {2}2\. node03 \(follower\) {2}3\. node01 \(leader\)/,
+      /1 node02 \(follower\).*\n +2 node03 \(follower\).*\n +3 node01 \(leader\)/,
     );
     const lines = parseJsonLines((await run('restart', 'chainfire', '--rolling', '--yes', '--json')).stdout);
     expect(lines[0]).toMatchObject({ kind: 'plan', gated: true, batch: 1, refusals: [] });

@@ -15,7 +15,7 @@ import { openSimulated } from '../harness/simulated.ts';
 import { documentedKeyPresser } from '../harness/walk.ts';
 import { confirmDialog } from './helpers.ts';
 
-const TREE = /SERVICE +NEEDS +STATE/u;
+const TREE = /SERVICE +USES +STATE/u;
 
 it('the keys in the guide diagnose and fix a lost quorum, and the report describes the incident', async () => {
   const { screen, audit, run } = await openSimulated({ scenario: 'quorum-loss', speed: 4 });
@@ -40,7 +40,7 @@ it('the keys in the guide diagnose and fix a lost quorum, and the report describ
 
   await press(
     'F',
-    pattern`Fix: run 4 steps[\s\S]*would be regained[\s\S]*start flaredb, iam on node02[\s\S]*systemctl[\s\S]*${READY_FOR_YES}`,
+    pattern`Fix: run 4 steps[\s\S]*start flaredb, iam on node02[\s\S]*would be regained[\s\S]*systemctl[\s\S]*${READY_FOR_YES}`,
   );
   expect(await screen.press('y')).toMatch(/Press Ctrl-Y to confirm/u);
   expect(audit()).toEqual([]);

@@ -147,7 +147,7 @@ it('a confirmation lists recent sudo commands of other users, but not the comman
   await screen.press('r');
   await clock.until(() =>
     expect(withoutLayout(screen.text())).toMatch(
-      /! bob cleared the failed state of fiberlb@node02 .*with sudo/u,
+      /bob cleared the failed state of fiberlb@node02 .*with sudo/u,
     ),
   );
   expect(screen.text()).not.toContain('ops restarted');

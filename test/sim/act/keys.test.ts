@@ -34,7 +34,9 @@ it('after a confirmed stop of a service, start restores only that unit, and brin
   expect(stopConfirmation).toContain('node02$ sudo -n systemctl stop -- chainfire.service');
   expect(stopConfirmation).toContain('flaredb, iam and 3 boot steps will stop');
   expect(stopConfirmation).toContain('To undo: bring up node02, or start only chainfire');
-  expect(stopConfirmation).toContain('will hold for chainfire and flaredb: 3 votes now and 2 afterwards');
+  expect(withoutLayout(await screen.press('tab'))).toContain(
+    'will hold for chainfire and flaredb: 3 votes now and 2 afterwards',
+  );
   await cluster.clock.advance(1000);
   expect(await screen.press('y', 'enter', 'ctrl-y')).toMatch(/type "chainfire" to continue/iu);
   await screen.press('esc');
@@ -121,7 +123,7 @@ it('restarts a service on one node at a time, the leader last, and never loses t
   const cluster = await openSimulated({ ...FAST_SIMULATION, columns: 100, rows: 30 });
   const { screen, audit } = cluster;
   expect(await screen.press('g', 'r')).toMatch(
-    /1\. node02 \(follower\) {2}2\. node03 \(follower\) {2}3\. node01 \(leader\)/u,
+    /1 node02 \(follower\).*\n.* 2 node03 \(follower\).*\n.* 3 node01 \(leader\)/u,
   );
   await screen.until(READY_FOR_YES);
   expect(await screen.press('enter')).not.toContain(restartTitle('chainfire', '3 nodes'));

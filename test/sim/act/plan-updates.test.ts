@@ -15,16 +15,19 @@ import {
   untilUnitState,
 } from './helpers.ts';
 
-it('a restart confirmation withholds the confirm key Ctrl-Y while one of its queries to the node hangs, and offers it after the timeout and the name', async () => {
-  const { screen, fakeSsh, clock } = await openSimulated({ columns: 80, rows: 24 });
+it('a yes runs no restart while one of the queries to the node hangs, and after the timeout only with the name', async () => {
+  const cluster = await openSimulated({ columns: 80, rows: 24 });
+  const { screen, fakeSsh, clock } = cluster;
   await selectOnNode02(screen, 'fiberlb');
   // This is one of the queries that are sent to the node when a confirmation opens.
   fakeSsh.intercept = ({ line }) => (line.includes('ls /etc') ? HANGING_COMMAND : undefined);
   expect(await screen.press('r')).toContain(restartTitle('fiberlb', 'node02'));
   await clock.advance(1500);
-  expect(screen.text()).not.toContain(READY_FOR_YES);
+  expect(await screen.press('ctrl-y')).toContain('Confirmed. It runs as soon as');
   await screen.until('not read in time', 3000);
-  await screen.press('fiberlb');
+  await screen.until('Nothing was run', 3000);
+  expectNoActionRan(cluster);
+  await screen.press('enter', 'fiberlb');
   await screen.until(READY_FOR_YES, 5000);
 });
 

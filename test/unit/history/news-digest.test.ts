@@ -103,6 +103,7 @@ it('a burst of ordinary lines is one line, a job of cron is none, and a lost hea
       line(`add ops to ${group}`, ago(20), { unit: '(usermod)', priority: 6 }),
     ),
     line('(root) CMD (run-parts /etc/cron.hourly)', ago(15), { unit: 'cron.service', priority: 6 }),
+    line('closing because: server idle timeout', ago(12), { priority: 6 }),
     line('heartbeat lost', ago(10), { priority: 6 }),
   ];
   expect(newsWith({ newLines })).toEqual([
