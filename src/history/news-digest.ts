@@ -18,7 +18,7 @@ import { isOperatorActionEvent, type OperatorActionEvent } from './incident/acti
 import { type IncidentEvent, incidentEvent, isIncidentEvent } from './incident/incident-events.ts';
 import { isOfCluster, splitIntoIncidents } from './incident/incident-times.ts';
 import { wasRunningOn } from './incident/operator-actions.ts';
-import { isChange, isRepeatingLine, type NewsEntry } from './news-entry.ts';
+import { isActionOrIncident, isChange, isRepeatingLine, type NewsEntry } from './news-entry.ts';
 import { isNodeEvent } from './node-events.ts';
 
 /** A program logs a fault this long before a console notices it, and goes on this long after its end, ms. */
@@ -88,7 +88,10 @@ const actionLine = (event: OperatorActionEvent, incidents: readonly IncidentEven
   const faultMs = incidents
     .filter((one) => isPartOf(one.incident, event))
     .reduce((sum, { incident }) => sum + incident.toMs - incident.fromMs, 0);
-  const results = new Set([end?.outcome, faultMs > 0 && `${formatAge(faultMs)} of faults`, end?.detail]);
+  // What a success has cost matters more than that its targets are healthy.
+  const [result, ...costs] = end?.detail.split('; ') ?? [];
+  const details = event.to === 'ok' ? [...costs, result] : [result, ...costs];
+  const results = new Set([end?.outcome, faultMs > 0 && `${formatAge(faultMs)} of faults`, ...details]);
   return lineOf(
     event,
     operator,
@@ -193,7 +196,7 @@ const withBurstsFolded = (entries: readonly NewsEntry[]): readonly NewsEntry[] =
 /** What an operator asks first in the morning: what went wrong or was done, what still fails, and what has changed. */
 const weightOf = (entry: NewsEntry): number => {
   const { event, severity } = entry;
-  if (isOperatorActionEvent(event) || isIncidentEvent(event)) return 4;
+  if (isActionOrIncident(entry)) return 4;
   if (isRepeatingLine(event)) return 3;
   return isChange(entry) ? 2 : Number(severity !== 'info');
 };

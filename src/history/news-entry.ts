@@ -2,6 +2,8 @@
 
 import type { ClusterEvent } from '../model/cluster.ts';
 import type { NodeName } from '../model/inventory.ts';
+import { isOperatorActionEvent } from './incident/action-events.ts';
+import { isIncidentEvent } from './incident/incident-events.ts';
 import { isNodeEvent } from './node-events.ts';
 
 export type NewsEntry<Event extends ClusterEvent = ClusterEvent> = {
@@ -28,3 +30,6 @@ export const isChange = ({ event }: NewsEntry): boolean =>
 /** Whether the entry is a log line, or a finding that quotes one. */
 export const isLogLine = ({ event }: NewsEntry): boolean =>
   (isNodeEvent(event) ? event.report.line : event.evidence?.quote) !== undefined;
+
+export const isActionOrIncident = ({ event }: NewsEntry): boolean =>
+  isOperatorActionEvent(event) || isIncidentEvent(event);

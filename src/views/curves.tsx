@@ -8,6 +8,7 @@ import { useTheme } from '../hooks/use-theme.ts';
 import { useViewport } from '../hooks/use-viewport.ts';
 import { groupsOf } from '../model/collections.ts';
 import type { NodeName } from '../model/inventory.ts';
+import { sortByScores } from '../model/sort-by-scores.ts';
 import { formatClock, formatLatency } from '../model/text/durations.ts';
 import { FULL_PERCENT, HOST_FIGURES, NOTABLE_ERROR_SHARE } from '../state/figures.ts';
 import { trendIdsOf } from '../state/pane/tabs.ts';
@@ -57,6 +58,17 @@ export const hostCharts = (state: AppState, node: NodeName): readonly Chart[] =>
   })).filter(hasValues);
 };
 
+/** The CPU of the `count` nodes with the highest peaks, in the order of the inventory. A busy CPU is no fault here. */
+const nodeCpuCharts = (state: AppState, count: number): readonly Chart[] => {
+  const charts = state.inventory.nodes.flatMap(({ name: node }) =>
+    hostCharts(state, node).flatMap(({ badFrom: _, ...chart }) =>
+      chart.name === 'cpu' ? { ...chart, name: `CPU of ${node}` } : [],
+    ),
+  );
+  const busiest = new Set(sortByScores(charts, ({ values }) => [peakOf(values) ?? 0]).slice(0, count));
+  return charts.filter((chart) => busiest.has(chart));
+};
+
 const GAP = 2;
 /** Fits "1.0 GiB" and a blank. */
 const SCALE_COLUMNS = 8;
@@ -92,7 +104,8 @@ const LABEL_COLUMNS = 12;
 
 /** The times below a curve of `slots` values: "14:05      14:25      14:45       now". */
 const timeAxis = (state: AppState, slots: number, columns: number): string => {
-  const count = Math.max(1, Math.floor((columns - 'now'.length) / LABEL_COLUMNS));
+  const minutes = (slots * (graphedSpan(state)?.slotMs ?? 0)) / 60_000;
+  const count = Math.max(1, Math.floor(Math.min(minutes, (columns - 'now'.length) / LABEL_COLUMNS)));
   const step = Math.floor((columns - 'now'.length) / count);
   const times = Array.from({ length: count }, (_, at) => slotTime(state, (at * step * slots) / columns));
   const labels = times.map((time, at) => (time === times[at - 1] ? '' : time).padEnd(step));
@@ -102,7 +115,7 @@ const timeAxis = (state: AppState, slots: number, columns: number): string => {
 type Props = { readonly charts: readonly Chart[]; readonly tone?: Tone; readonly rows: number };
 
 /** Draws as many curves as fit side by side. `rows` is their height without their titles and their time axes. */
-export const Curves = ({ charts, tone = 'ok', rows }: Props) => {
+export const Curves = ({ charts, tone = 'graph', rows }: Props) => {
   const state = useAppState();
   const theme = useTheme();
   const viewport = useViewport();
@@ -138,8 +151,8 @@ export const Curves = ({ charts, tone = 'ok', rows }: Props) => {
   );
 };
 
-/** The least and the greatest height of a row of curves, with their titles and their time axes. */
-const HEIGHT = { min: 5, max: 13 };
+/** The heights of a row of curves, with their titles and their time axes. From `roomy` on, spare rows go to the nodes. */
+const HEIGHT = { min: 5, roomy: 9, max: 14 };
 const PREFERRED_COLUMNS = 1.6 * MIN_COLUMNS;
 
 /** "The last hour, on all nodes together. t shows the last day." */
@@ -167,18 +180,20 @@ export const Graphs = ({ scope }: ScopeProps) => {
   );
   // A band is one row of charts. The last line of the pane is for the caption.
   const preferredPerBand = Math.max(1, Math.floor(columns / PREFERRED_COLUMNS));
-  const bandsToFill = Math.min(charts.length, Math.round((rows - 1) / HEIGHT.max));
-  const preferredBands = Math.max(Math.ceil(charts.length / preferredPerBand), bandsToFill);
+  const preferredBands = Math.ceil(charts.length / preferredPerBand);
   const bands = Math.max(1, Math.min(preferredBands, Math.floor((rows - 1) / HEIGHT.min)));
   const chartsPerBand = Math.ceil(charts.length / bands);
-  const height = Math.min(HEIGHT.max, Math.floor((rows - 1) / bands));
+  const hasSpareBand = node === undefined && rows - 1 >= (bands + 1) * HEIGHT.roomy;
+  const nodeCharts = hasSpareBand ? nodeCpuCharts(state, preferredPerBand) : [];
+  const height = Math.min(HEIGHT.max, Math.floor((rows - 1) / (bands + Math.min(1, nodeCharts.length))));
   const { instances } = shownHealthOf(state);
-  const tone = scope.instances.every(({ id }) => instances.get(id)?.verdict === 'ok') ? 'ok' : 'faint';
+  const tone = scope.instances.every(({ id }) => instances.get(id)?.verdict === 'ok') ? 'graph' : 'faint';
   return (
     <>
       {groupsOf(charts, (_, index) => Math.floor(index / chartsPerBand)).map((band) => (
         <Curves key={band[0].name} charts={band} tone={tone} rows={Math.max(2, height - 2)} />
       ))}
+      {nodeCharts.length > 0 && <Curves charts={nodeCharts} rows={height - 2} />}
       <Row paddingLeft={1}>
         <Label tone="faint">{captionText(state, node === undefined && !isOneHost(state), spanKey)}</Label>
       </Row>

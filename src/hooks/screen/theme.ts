@@ -44,6 +44,7 @@ export type Tone =
   | 'strong'
   | 'faint'
   | 'key'
+  | 'graph'
   | 'flag'
   | 'alarm'
   | 'past'
@@ -154,6 +155,8 @@ const TONE_SPECS: Readonly<Record<Tone, ToneSpec>> = {
   strong: { bold: true },
   faint: { muted: true },
   key: { hue: 'starting', bold: true },
+  // Green is kept for health.
+  graph: { hue: 'starting' },
   flag: { bold: true },
   alarm: { hue: 'down', bold: true, inverse: true },
   past: { bannerColors: PAST },

@@ -35,8 +35,8 @@ type Parts = Readonly<Record<keyof typeof ERASED_AT_BOOT_PARTS, Lines>>;
 /** The operating system and the managers of containers and disks mount these, and fill them at every start. */
 const MANAGED_MOUNT =
   /^\/(?:$|(?:dev|run|sys|proc|var\/log|var\/snap|var\/lib\/(?:ceph|containers|docker|incus|kubelet|lxd|rancher))(?:\/|$))/u;
-/** A name with a process ID, as in `qb-712-730-9-x1YzAb`, is of no use to a later process. */
-const TEMPORARY_NAME = /cache|tmp|\btemp\b|-\d{3,7}-\d{3}/iu;
+/** A name with a process ID, as in `qb-712-730-9-x1YzAb`, is of no use to a later process, nor is the console's own socket for Docker. */
+const TEMPORARY_NAME = /cache|tmp|\btemp\b|-\d{3,7}-\d{3}|\/docker-client\./iu;
 
 /**
  * Returns the folders that are seen to hold files. Files directly in /dev/shm do not count, because shm_open(3) creates

@@ -81,7 +81,7 @@ const QuietSummary = () => {
     <Row paddingX={1} columnGap={1}>
       <Glyph verdict={verdict} />
       <Box flexGrow={1} flexBasis={0} flexWrap="wrap" columnGap={3} overflow="hidden">
-        <Label>{sentence}</Label>
+        <Label tone="strong">{sentence}</Label>
         {figures.map((text) => (
           <Cell key={text.replace(/[\d.]/gu, '')}>{text}</Cell>
         ))}

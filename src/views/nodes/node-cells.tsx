@@ -73,7 +73,7 @@ export const MeterBar = ({ percent, columns }: UsageProps & { readonly columns: 
   const filled = Math.round((Math.min(100, percent) / 100) * columns);
   return (
     <>
-      <Span tone={isFull(percent) ? 'degraded' : 'ok'} text={used.repeat(filled)} />
+      <Span tone={isFull(percent) ? 'degraded' : 'graph'} text={used.repeat(filled)} />
       <Span tone="faint" text={free.repeat(columns - filled)} />
     </>
   );

@@ -1,6 +1,6 @@
 /** Shows the list of what is new: the most important entries that fit, oldest first. */
 
-import { isChange, isLogLine } from '../../history/news-entry.ts';
+import { isActionOrIncident, isChange, isLogLine, type NewsEntry } from '../../history/news-entry.ts';
 import type { Tone } from '../../hooks/screen/theme.ts';
 import { useAppState } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
@@ -18,9 +18,14 @@ const TONES: Readonly<Record<NewsRow['entry']['severity'], Tone>> = {
   info: 'plain',
 };
 
-/** While there is no problem, nothing has a colour, and log lines give way to actions, incidents and changes. */
+/** While there is no problem, nothing has a colour. Actions and incidents stand out, and log lines recede. */
+const quietToneOf = (entry: NewsEntry): Tone => {
+  if (isLogLine(entry)) return 'faint';
+  return isActionOrIncident(entry) ? 'strong' : 'plain';
+};
+
 const toneOf = ({ entry }: NewsRow, isQuiet: boolean): Tone => {
-  if (isQuiet) return isLogLine(entry) ? 'faint' : 'plain';
+  if (isQuiet) return quietToneOf(entry);
   return entry.severity === 'info' && isChange(entry) ? 'strong' : TONES[entry.severity];
 };
 

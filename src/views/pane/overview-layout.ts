@@ -7,7 +7,7 @@ import { hasOverview, NEWS_TAB, openTabOf } from '../../state/pane/tabs.ts';
 import { type AppState, topFrame } from '../../state/state.ts';
 import { width } from '../text.ts';
 
-/** The sizes include the titles. A list without entries has no rows. */
+/** The sizes include the titles, of which a single due item has none. A list without entries has no rows. */
 export type OverviewLayout = {
   readonly rows: number;
   readonly isSideBySide: boolean;
@@ -15,7 +15,8 @@ export type OverviewLayout = {
   readonly news: Size;
 };
 
-const SIDE_BY_SIDE_FROM = 110;
+/** Beside a shorter list of what is due, the news would lose columns to empty rows. */
+const SIDE_BY_SIDE_FROM = { columns: 110, dueItems: 3 };
 /** The list of what is due takes at most this share of the columns. */
 const DUE_SHARE = 0.5;
 /** Its margins, and the gaps between its three columns. */
@@ -43,12 +44,12 @@ const dueColumnsOf = (state: AppState): number =>
 /** Returns undefined unless the day is quiet, and there is something to list and room for it. */
 export const overviewLayoutOf = (state: AppState, { columns, rows }: Size): OverviewLayout | undefined => {
   if (!hasOverview(state)) return undefined;
-  const [dueRows = 0, newsRows = 0] = [dueItemsOf(state), newsOf(state)].map(
-    ({ length }) => length && length + 1,
-  );
+  const [dueCount, newsCount] = [dueItemsOf(state).length, newsOf(state).length];
+  const dueRows = dueCount > 1 ? dueCount + 1 : dueCount;
+  const newsRows = newsCount && newsCount + 1;
   const maxRows = maxRowsOf(state, rows);
   if (maxRows === 0 || dueRows + newsRows === 0) return undefined;
-  if (columns >= SIDE_BY_SIDE_FROM && dueRows > 0 && newsRows > 0) {
+  if (columns >= SIDE_BY_SIDE_FROM.columns && dueCount >= SIDE_BY_SIDE_FROM.dueItems && newsRows > 0) {
     const height = Math.min(maxRows, Math.max(dueRows, newsRows));
     const dueColumns = Math.min(dueColumnsOf(state), Math.floor(columns * DUE_SHARE));
     const due = { columns: dueColumns, rows: height };

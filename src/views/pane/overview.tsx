@@ -18,18 +18,26 @@ const DUE_COLUMNS: Columns<DueItem> = [
   { tone: ({ isUrgent }) => (isUrgent ? 'degraded' : 'plain'), cell: ({ text }) => text },
 ];
 
+const DUE_LABEL: Columns<DueItem>[number] = { width: 'fit', gap: 2, tone: 'strong', cell: () => 'due' };
+
 const Due = () => {
   const items = useDerived(dueItemsOf);
   const shownItems = items.slice(0, useViewport().rows - 1);
   const hiddenCount = items.length - shownItems.length;
   return (
     <>
-      <Rule right={hiddenCount > 0 && <Label tone="faint">{`${hiddenCount} more`}</Label>}>
+      <Rule right={hiddenCount > 0 && <Label tone="faint">{`+${hiddenCount} more`}</Label>}>
         <Label tone="strong">due</Label>
       </Rule>
       <StaticTable columns={DUE_COLUMNS} items={shownItems} />
     </>
   );
+};
+
+/** A single item needs no heading. */
+const OnlyDueItem = () => {
+  const items = useDerived(dueItemsOf);
+  return <StaticTable columns={[DUE_LABEL, ...DUE_COLUMNS]} items={items} />;
 };
 
 const News = () => {
@@ -40,7 +48,7 @@ const News = () => {
       <Rule
         right={
           <Box columnGap={2}>
-            {hiddenCount > 0 && <Label tone="faint">{`${hiddenCount} more`}</Label>}
+            {hiddenCount > 0 && <Label tone="faint">{`+${hiddenCount} more`}</Label>}
             <KeyHint command="view-events">all events</KeyHint>
           </Box>
         }
@@ -56,9 +64,7 @@ const News = () => {
 
 export const Overview = ({ layout: { isSideBySide, due, news } }: { readonly layout: OverviewLayout }) => (
   <Box flexDirection={isSideBySide ? 'row' : 'column'} columnGap={1} flexShrink={0}>
-    <Area {...due}>
-      <Due />
-    </Area>
+    <Area {...due}>{due.rows === 1 ? <OnlyDueItem /> : <Due />}</Area>
     <Area {...news}>
       <News />
     </Area>

@@ -32,7 +32,7 @@ it('shows a new line on a quiet day without a key, once for all nodes, and statu
   const lines = [{ text: 'Worker 7 suspended', count: 2 }];
   const store = storeWith('healthy', { node01: lines, node02: [{ text: 'Worker 9 suspended' }] });
   expect(mount(store, 120, 40).text()).toMatch(
-    /─ what is new .*\n.* [\d:]{8} +iam +node\[01-02\]: Worker 7 suspended +3 times\n/u,
+    /─ what is new .*\n.* [\d:]{8} +node\[01-02\] +iam +Worker 7 suspended +3 times\n/u,
   );
   expect(statusText(store.getState().cluster)).toMatch(/What is new\n.*iam +Worker 7 suspended \(3 times\)/u);
 });

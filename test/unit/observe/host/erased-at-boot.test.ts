@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { erasedFoldersIn } from '../../../../src/observe/host/erased-at-boot.ts';
 
 const STANDARD = {
-  folders: ['/dev/shm/qb-712-730-9-x1YzAb', '/run/systemd'],
+  folders: ['/dev/shm/qb-712-730-9-x1YzAb', '/dev/shm/docker-client.8YdhUH', '/run/systemd'],
   mounts: [
     ' Used Mounted on',
     '    0 /dev',
