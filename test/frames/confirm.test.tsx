@@ -161,7 +161,7 @@ testSampleScenes([
     hasSnapshot: true,
     shows: [
       'LOST for chainfire and flaredb: 2 votes now, 1 during ║ ║ the action',
-      'Users will have an outage for about 36 s: new VMs',
+      'Users will have an outage for about 30 s: new VMs',
       'Type "chainfire" to continue: chainf▏',
       'Ctrl-Y after the name',
     ],

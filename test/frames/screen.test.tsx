@@ -92,6 +92,8 @@ describe('custom key bindings', () => {
       await screen.press('?');
       await screen.press('G');
       await screen.press('g');
+      // A low terminal shows only the first group of commands.
+      for (let line = 0; line < 20 && !screen.text().includes(' restart'); line++) await screen.press('j');
       expect(screen.text()).toMatch(/ Z restart\b/u);
       expect(screen.text()).not.toMatch(/ r restart\b/u);
       expect(screen.overflowed()).toBe(false);

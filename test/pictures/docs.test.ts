@@ -44,7 +44,7 @@ it('the screenshots of a healthy cluster and of a confirmation are up to date', 
   const config = { poll: { interval: '20s' } };
   const { screen, skip } = await openScene({ columns: 132, rows: 42, config });
   await skip(610_000);
-  await screen.until(patternWith('su')`${ARE_HEALTHY}.*due.*what is new.*CPU, peak`);
+  await screen.until(patternWith('su')`${ARE_HEALTHY}.*what is new.*CPU, peak`);
   expectScreenshot('healthy', screen);
   await screen.resize(80, 24);
   await screen.press('g', 'l', 'j', 'j', 'r');

@@ -52,10 +52,10 @@ const forecastRiskSentence = (plan: RolloutPlan): string | undefined => {
   return `${riskSentence(plan)} ${knownImpact(users)[0] ?? `${NOT_KNOWN}.`}`;
 };
 
-/** The first clause of the guard's reason for a plain yes, which the details have whole; undefined if the step changes no unit. */
+/** The guard's reason for a plain yes, as a clause; undefined if the step changes no unit. */
 export const safetyReason = ({ changes, units }: Plan): string | undefined => {
   const ownChanges = changes.filter((change) => 'unit' in change && units.includes(change.unit));
-  return (ownChanges[0] ?? changes[0])?.reason?.split(', and ')[0];
+  return (ownChanges[0] ?? changes[0])?.reason;
 };
 
 /** Whether the step leaves everything that runs as it is. */

@@ -147,7 +147,7 @@ const Tabs = () => {
 };
 
 /** A tab with fewer rows than this is left out below the overview. */
-const TAB_MIN_ROWS = 6;
+const TAB_MIN_ROWS = 5;
 
 const Pane = () => {
   const viewport = useViewport();
