@@ -159,7 +159,14 @@ export const StatusLine = () => {
   const hint = useSelector(hintOf);
   if (liveStatus !== undefined) return <LiveStatusLine {...liveStatus} />;
   if (config !== undefined && !(isActionUrgent && hasAction)) return <ConfigLine status={config} />;
-  if (hasAction) return <ActionStatus />;
+  // The demo's hint names the next key, so it cannot wait until a result has expired.
+  if (hasAction)
+    return (
+      <>
+        <ActionStatus />
+        {hint && <Label tone="key">{` ${hint}`}</Label>}
+      </>
+    );
   if (hint === undefined && hasNote) return <NoteLine />;
   return <Rule>{hint && <Label tone="key">{hint}</Label>}</Rule>;
 };
