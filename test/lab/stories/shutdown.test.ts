@@ -51,9 +51,9 @@ const openConsole = async (routes = '') => {
   return { operator, screen };
 };
 
-/** Opens the confirmation, and returns its text once all nodes have answered. */
+/** Opens the confirmation, and returns its whole text once all nodes have answered. */
 const planReboot = async (screen: ProcessSession): Promise<string> => {
-  await screen.press(...paletteKeys('reboot 3 nodes'));
+  await screen.press(...paletteKeys('reboot 3 nodes'), 'tab');
   return unwrapText(
     await screen.until(
       (text) => text.includes('Reboot 3 nodes') && !text.includes('not been checked'),
@@ -141,7 +141,7 @@ it('reboots the jump host last, and reaches the other nodes again', async () => 
   const { operator, screen } = await openConsole('Host node02\n ProxyJump node01');
   const text = await planReboot(screen);
   expect(text).toContain('node01 is the jump host');
-  expect(text).toContain('3. node01 (jump host)');
+  expect(text).toContain('3 node01 (jump host)');
   await screen.press(...'node01');
   await confirmDialog(screen);
   for (const count of [2, 3])
@@ -192,6 +192,6 @@ it('detects which node the console runs on and plans its reboot last, although a
   await untilConnected(screen);
   const text = await planReboot(screen);
   expect(text.match(/the console runs on \w+/gu)).toEqual(['the console runs on node01']);
-  expect(text).toContain('3. node01 (this host)');
+  expect(text).toContain('3 node01 (this host)');
   expect(text).toMatch(/type "node01"/iu);
 });
