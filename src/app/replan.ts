@@ -28,11 +28,16 @@ const planAgain = (displayedPlan: RolloutPlan, plan: (request: PlanRequest) => R
   return isHigherRisk(inShownOrder.risk, inBestOrder.risk) ? inBestOrder : inShownOrder;
 };
 
-/** The name to type is that of the riskiest step. It must not change while the operator types it. */
-const withNameOf = ({ confirmationText, verb }: RolloutPlan, plan: RolloutPlan): RolloutPlan =>
-  confirmationText !== undefined && plan.confirmationText !== undefined && verb !== 'fix'
-    ? { ...plan, confirmationText }
-    : plan;
+/** The name to type is that of the riskiest step. It stays while its step has a risk, or the operator types it. */
+const withNameOf = (
+  { confirmationText, verb }: RolloutPlan,
+  plan: RolloutPlan,
+  isTyping: boolean,
+): RolloutPlan => {
+  if (confirmationText === undefined || plan.confirmationText === undefined || verb === 'fix') return plan;
+  const isStillNeeded = plan.steps.some((step) => step.plan.confirmationText === confirmationText);
+  return isStillNeeded || isTyping ? { ...plan, confirmationText } : plan;
+};
 
 /** Watches the store until the returned function is called. */
 export const replanWhileConfirming = (
@@ -47,9 +52,11 @@ export const replanWhileConfirming = (
     const displayedPlan = planInDialog(store.getState());
     if (displayedPlan === undefined) return;
     const startedMs = clock.activeMs();
+    const { dialog } = store.getState().ui;
     const freshPlan = withNameOf(
       displayedPlan,
-      withUncheckedNodes(planAgain(displayedPlan, plan), store.getState().ui.dialog?.uncheckedNodes ?? []),
+      withUncheckedNodes(planAgain(displayedPlan, plan), dialog?.uncheckedNodes ?? []),
+      dialog?.kind === 'confirm' && dialog.typed !== '',
     );
     const endedMs = clock.activeMs();
     notBeforeMs = endedMs + Math.max(MIN_PAUSE_MS, PAUSE_FACTOR * (endedMs - startedMs));

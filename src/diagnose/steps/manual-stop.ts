@@ -36,7 +36,9 @@ const endedUnit = (cluster: Cluster, { node, unit: name }: UnitOnNode): UnitFact
   const service = serviceAt(cluster, node, name);
   const unit = unitOn(cluster, node, name);
   if (service === undefined || unit === undefined || service.job || isRunnableJob(unit)) return undefined;
-  if (!unit.activeExitMs || (unit.inactiveExitMs ?? 0) > unit.activeExitMs) return undefined;
+  // A start that a condition has skipped leaves only the time of that test.
+  const triedMs = Math.max(unit.inactiveExitMs ?? 0, unit.condition === false ? (unit.conditionMs ?? 0) : 0);
+  if (!unit.activeExitMs || triedMs > unit.activeExitMs) return undefined;
   return isDownForGood(unit) || awaitsActivation(unit) ? unit : undefined;
 };
 

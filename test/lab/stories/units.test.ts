@@ -26,7 +26,7 @@ X
     await sh(NODE, 'systemctl kill --signal=KILL worker@2');
     await session.until(/1 of 3 units down: worker@2 failed/);
     await session.press('1', 'r');
-    await session.until(/worker@2, not the other 2/);
+    await session.until(/systemctl restart -- worker@2\.service +│/);
     await confirmDialog(session);
     await session.until(pattern`${RECOVERED_IN}`);
     const after = [await invocationIdOf(1), await invocationIdOf(2), await invocationIdOf(3)];

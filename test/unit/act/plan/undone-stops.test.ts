@@ -70,6 +70,7 @@ describe('a stop that no log attributes to anybody', () => {
   it.each<[string, Partial<UnitFacts>]>([
     ['has crashed', crashed()],
     ['has failed to start since', { ...crashed(), inactiveExitMs: 595_000 }],
+    ['has been skipped by a condition since', { ...stopped(), condition: false, conditionMs: 590_200 }],
     ['has not run since the boot', STOPPED],
     ['exits as soon as it starts', { ...stopped(2100), type: 'simple', execMainCode: 1, exitCode: 0 }],
   ])('is not assumed for a unit that %s', (_, unit) => {
