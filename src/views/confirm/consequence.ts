@@ -74,7 +74,12 @@ const harmlessSentence = (plan: RolloutPlan, plans: readonly Plan[], cluster: Cl
   // The promise covers every step only if each of them has a drain.
   if (promise?.isHarmless && plans.every(({ drains }) => drains)) return promise.text;
   const isSure = plan.users.length === 0 && cluster.verdict === 'ok' && cluster.capabilities.length > 0;
-  const [reason, otherReason] = new Set(plans.map(safetyReason));
+  // The drain of a node also names the services that have no server, so its first reason may be about one of those.
+  const reasons =
+    plan.verb === 'drain'
+      ? plans.flatMap(({ changes }) => changes.map((change) => change.reason))
+      : plans.map(safetyReason);
+  const [reason, otherReason] = new Set(reasons);
   const because = reason === undefined || otherReason !== undefined ? '' : `, because ${reason}`;
   return `${isSure ? 'No impact' : 'No outage'} is expected${because}.`;
 };

@@ -115,7 +115,7 @@ const deliberateDrainEntries = ({ drains = [] }: Plan, detail: Detail): readonly
     .filter(({ isLeftOver }) => detail === 'full' && !isLeftOver)
     .flatMap((drain) => optionalEntry('', drainCommandLines(drain)[0])),
   ...optionalEntry(
-    'effect',
+    'scope',
     drains.length > 0
       ? 'Nothing is stopped, and requests that take any other route still arrive.'
       : undefined,

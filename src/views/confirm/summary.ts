@@ -43,6 +43,7 @@ const WORST_FIRST = [
 
 /** The labels of the other lines that may change the operator's decision, the most important first. */
 const NOTES = [
+  'balancer',
   'patch',
   'nodes',
   'state',

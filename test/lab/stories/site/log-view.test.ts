@@ -19,7 +19,7 @@ it('a search finds successful requests far back in the access log, and logs prin
   const operator = operatorWithoutConfig();
   const session = await operator.open(120, 40);
   await session.until(healthyPattern({ nodes: 3 }));
-  await session.until(/❯\d \W*haproxy/u);
+  await session.until(/❯ +\d \W*haproxy/u);
   await session.press('/', 'nginx', 'enter', 'L');
   await session.until(/following.* 200 {2}GET \//su);
   await session.press('/', 'voucher', 'enter');
