@@ -58,7 +58,7 @@ const NEW_FINDINGS = 'The checks have found something new. Read it, and confirm 
 const TOO_EARLY = 'The key came too early. Read the confirmation, and press it again.';
 
 /** True if a yes is meant for this confirmation, although it must wait for the checks or for the quiet after them. */
-const takesEarlyYes = (dialog: Dialog): boolean =>
+export const takesEarlyYes = (dialog: Dialog): boolean =>
   dialog.kind === 'confirm' && dialog.isSeen === true && !isArmed(dialog);
 
 /** True if a yes waits for the checks, and was given to the confirmation that is still shown. */

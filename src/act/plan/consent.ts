@@ -41,7 +41,6 @@ export const warningsOf = ({ steps }: RolloutPlan, cluster: Cluster): ReadonlySe
     steps.flatMap(({ plan }) =>
       [
         ...(plan.loss ? [JSON.stringify(plan.loss)] : []),
-        ...plan.users,
         ...(plan.undrained ?? []),
         ...unprovedTexts([plan]),
         ...(plan.drains ?? []).flatMap((drain) =>

@@ -215,6 +215,8 @@ const confirmDuringChecks = () => {
   const ranPlans: RolloutPlan[] = [];
   store.onEffect((effect) => effect.kind === 'run-plan' && ranPlans.push(effect.plan));
   store.dispatch({ kind: 'plan-verifying', awaitsNodes: false });
+  // The plan may still change, so the key does not promise to run it.
+  expect(footerKeys(store.getState(), 80, false).map(({ title }) => title)).not.toContain('yes, run it');
   return { ...confirmation, ranPlans };
 };
 

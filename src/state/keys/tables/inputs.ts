@@ -9,6 +9,7 @@ import {
   isRefused,
   mayAcknowledge,
   submitReason,
+  takesEarlyYes,
   toggleFullDetail,
   turnDialogPage,
   validateReason,
@@ -74,7 +75,8 @@ export const DIALOG_KEYS = [
     help: 'Run what the dialog shows. If it asks for a name, type the name first. A key that comes before the confirmation could be read is refused. One that comes while the nodes are being checked counts once they show nothing new.',
     risk: true,
     footer: true,
-    titleNow: ({ ui }) => ui.dialog?.awaitsNodes && WAITS_FOR_CHECKS,
+    titleNow: ({ ui: { dialog } }) =>
+      dialog && (dialog.awaitsNodes || takesEarlyYes(dialog)) && WAITS_FOR_CHECKS,
     enabled: ({ ui }) => canConfirm(ui),
     run: confirm,
   },
